@@ -23,7 +23,9 @@ absl::StatusOr<const proto::TableInfo*> ChooseTarget(
 
 absl::StatusOr<proto::CatalogueCommand::ImportSnapshot::Table> MapTablets(const proto::SnapshotExport::Table& exported,
                                                                           const proto::TableInfo& target, BugSet bugs) {
-  if (target.tablets_size() != exported.tablets_size()) {
+  const bool was_split = std::any_of(target.tablets().begin(), target.tablets().end(),
+                                     [](const auto& tablet) { return !tablet.ancestors().empty(); });
+  if (was_split ? target.tablets_size() < exported.tablets_size() : target.tablets_size() != exported.tablets_size()) {
     return absl::FailedPreconditionError(absl::StrCat("Wrong number of tablets in created table ", target.keyspace(),
                                                       ".", target.name(), ": ", target.tablets_size(), " (expected ",
                                                       exported.tablets_size(), ")"));
@@ -31,11 +33,11 @@ absl::StatusOr<proto::CatalogueCommand::ImportSnapshot::Table> MapTablets(const 
   proto::CatalogueCommand::ImportSnapshot::Table mapped;
   mapped.set_table(target.id());
   for (const proto::TabletInfo& tablet : target.tablets()) {
-    const bool by_position = bugs.has(Bug::kImportPairsByPosition);
+    const bool by_position = bugs.has(Bug::kImportPairsByPosition) && !was_split;
     const auto source = by_position
                             ? exported.tablets().begin() + mapped.tablets_size()
                             : std::find_if(exported.tablets().begin(), exported.tablets().end(), [&](const auto& one) {
-                                return one.hash_begin() == tablet.hash_begin() && one.hash_end() == tablet.hash_end();
+                                return one.hash_begin() <= tablet.hash_begin() && one.hash_end() >= tablet.hash_end();
                               });
     if (source == exported.tablets().end()) {
       return absl::FailedPreconditionError(absl::StrCat("The partitions of table ", target.keyspace(), ".",

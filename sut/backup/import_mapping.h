@@ -1,7 +1,8 @@
 // What an exported table becomes in a cluster: the same table, another one with the same partitions, or a new one.
 //
 // Tablets are mapped by their exact partition bounds, never by position: rows are looked up by hash, so a directory in
-// another range would be wrong rows. Pure; ids come from the caller.
+// another range would be wrong rows. A tablet that came from a split takes its rows from the exported tablet that
+// contains its range. Pure; ids come from the caller.
 
 #ifndef SUT_BACKUP_IMPORT_MAPPING_H_
 #define SUT_BACKUP_IMPORT_MAPPING_H_

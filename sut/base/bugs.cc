@@ -72,6 +72,22 @@ constexpr std::array<std::string_view, kBugCount> kBugNames = {
     "install-ships-no-history",
     "replies-during-table-scan",
     "drop-takes-history",
+    "split-forgets-requests",
+    "split-parent-serves-reads",
+    "split-loses-history",
+    "split-without-flush",
+    "restore-ignores-bounds",
+    "import-ignores-bounds",
+    "split-at-other-hash",
+    "split-not-saved",
+    "half-made-child-kept",
+    "split-during-group-change",
+    "split-parent-never-removed",
+    "split-parent-not-found",
+    "schedule-stops-after-failure",
+    "expired-snapshots-kept",
+    "oldest-snapshot-has-no-past",
+    "expiry-during-restore",
 };
 
 }  // namespace

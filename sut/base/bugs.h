@@ -83,8 +83,24 @@ enum class Bug : uint8_t {
   kInstallShipsNoHistory,         // 64
   kRepliesDuringTableScan,        // 65
   kDropTakesHistory,              // 66
+  kSplitForgetsRequests,          // 67
+  kSplitParentServesReads,        // 68
+  kSplitLosesHistory,             // 69
+  kSplitWithoutFlush,             // 70
+  kRestoreIgnoresBounds,          // 71
+  kImportIgnoresBounds,           // 72
+  kSplitAtOtherHash,              // 73
+  kSplitNotSaved,                 // 74
+  kHalfMadeChildKept,             // 75
+  kSplitDuringGroupChange,        // 76
+  kSplitParentNeverRemoved,       // 77
+  kSplitParentNotFound,           // 78
+  kScheduleStopsAfterFailure,     // 79
+  kExpiredSnapshotsKept,          // 80
+  kOldestSnapshotHasNoPast,       // 81
+  kExpiryDuringRestore,           // 82
 };
-inline constexpr int kBugCount = static_cast<int>(Bug::kDropTakesHistory) + 1;
+inline constexpr int kBugCount = static_cast<int>(Bug::kExpiryDuringRestore) + 1;
 
 class BugSet {
  public:

@@ -58,6 +58,11 @@ constexpr std::array<std::string_view, kProbeCount> kProbeNames = {
     "tablet.replica.deleted",
     "master.placement.asked",
     "master.placement.shown",
+    "tablet.split.sealed",
+    "tablet.split.child_begun",
+    "tablet.split.child_linked",
+    "tablet.split.child_narrowed",
+    "tablet.split.child_journaled",
 };
 
 }  // namespace

@@ -68,8 +68,13 @@ enum class Probe : uint8_t {
   kReplicaDeleted,  // nothing of a replica is left on its node
   kPlacementAsked,
   kPlacementShown,
+  kSplitSealed,
+  kSplitChildBegun,
+  kSplitChildLinked,
+  kSplitChildNarrowed,
+  kSplitChildJournaled,
 };
-inline constexpr int kProbeCount = static_cast<int>(Probe::kPlacementShown) + 1;
+inline constexpr int kProbeCount = static_cast<int>(Probe::kSplitChildJournaled) + 1;
 
 // The name in plans and reports: "tablet.snapshot.flushed".
 std::string_view ProbeName(Probe probe);

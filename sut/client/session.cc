@@ -31,6 +31,25 @@ NodeId PinnedOn(const proto::Request& request) {
   return NodeId{request.has_pin_tablet() ? request.pin_tablet().node() : request.scan().node()};
 }
 
+// Returns the narrowest range that has all keys of the request, or `otherwise` if it names none.
+HashRange HashesOf(const proto::Request& request, HashRange otherwise) {
+  HashRange range{.begin = kHashSpace, .end = 0};
+  const auto add = [&range](const std::string& key) {
+    range = {std::min(range.begin, PartitionHash(key)), std::max(range.end, PartitionHash(key) + 1)};
+  };
+  for (const proto::Mutation& mutation : request.write().mutations()) add(mutation.key());
+  if (request.has_get()) add(request.get().key());
+  if (!request.scan().key_prefix().empty()) add(request.scan().key_prefix());
+  return range.end == 0 ? otherwise : range;
+}
+
+proto::Reply NoSingleHeir() {
+  proto::Reply reply;
+  reply.set_code(proto::TABLET_SPLIT);
+  reply.set_message("the tablet was split, and the request is about several of its heirs");
+  return reply;
+}
+
 void ToFirstPage(proto::Scan* scan) {
   scan->clear_pin();
   scan->clear_after_hash_key();
@@ -60,13 +79,14 @@ struct Session::Operation {
   std::vector<NodeId> replicas;
   proto::Request request;
   uint64_t identity = 0;
+  HashRange hashes;
   int64_t deadline_us = 0;
   Done done;
 
   uint32_t attempts = 0;
   bool in_flight = false;   // Invariant: if set, attempt number `attempts` has neither been answered nor timed out
   bool redirected = false;  // this attempt follows a hint
-  bool not_hosted = false;  // a node that was asked does not host the tablet
+  bool not_hosted = false;  // a node that was asked does not host the tablet, or says that it was split
   NodeId sent_to;
   int64_t wake_us = 0;           // when the attempt times out, or the pause ends
   size_t next_replica = 0;       // whom to ask when no leader is known
@@ -112,6 +132,7 @@ uint64_t Session::Call(const CallTarget& target, proto::Request body, const Call
   operation->request.mutable_id()->set_sequence(operation->sequence);
   operation->identity = options.identity != 0 ? options.identity : operation->sequence;
   operation->deadline_us = options.deadline_us;
+  operation->hashes = options.hashes;
   operation->done = std::move(done);
   if (!IsRead(operation->request)) open_changes_.insert(operation->sequence);
   operation->pinned_on = PinnedOn(operation->request);
@@ -129,6 +150,12 @@ uint64_t Session::Call(const CallTarget& target, proto::Request body, const Call
 }
 
 void Session::Send(Operation* operation) {
+  if (const CallTarget* heir = operation->is_first_page() ? FindHeir(*operation) : nullptr) {
+    operation->tablet = heir->tablet;
+    operation->replicas = heir->replicas;
+    operation->request.set_tablet(Bytes(heir->tablet));
+    operation->not_hosted = false;
+  }
   ++operation->attempts;
   operation->in_flight = true;
   operation->sent_to = Destination(*operation);
@@ -184,11 +211,18 @@ void Session::Locate() {
 }
 
 void Session::TakePlaces(const proto::Reply::TableList& list) {
+  heirs_.clear();
   std::map<std::string, std::vector<NodeId>> places;
   for (const proto::TableInfo& table : list.tables()) {
     for (const proto::TabletInfo& tablet : table.tablets()) {
       for (const proto::ReplicaInfo& replica : tablet.replicas()) {
         places[tablet.id()].push_back(NodeId{replica.node()});
+      }
+      const auto id = IdFromBytes<TabletId>(tablet.id());
+      for (const std::string& bytes : tablet.ancestors()) {
+        const auto ancestor = IdFromBytes<TabletId>(bytes);
+        if (!id.ok() || !ancestor.ok() || tablet.replicas().empty()) continue;
+        heirs_[*ancestor].push_back({{*id, places[tablet.id()]}, {tablet.hash_begin(), tablet.hash_end()}});
       }
     }
   }
@@ -198,14 +232,33 @@ void Session::TakePlaces(const proto::Reply::TableList& list) {
     const auto place = places.find(Bytes(operation->tablet));
     if (place != places.end()) {
       operation->replicas = place->second;
-    } else if (operation->not_hosted) {
+    } else if (operation->not_hosted && FindHeir(*operation) == nullptr) {
       gone.push_back(sequence);
     }
   }
   for (const uint64_t sequence : gone) {
     const auto found = open_.find(sequence);
-    if (found != open_.end()) OnClosed(found->second.get(), NoSuchTablet());
+    if (found == open_.end()) continue;
+    OnClosed(found->second.get(), heirs_.contains(found->second->tablet) ? NoSingleHeir() : NoSuchTablet());
   }
+}
+
+const CallTarget* Session::FindHeir(const Operation& operation) const {
+  const auto heirs = heirs_.find(operation.tablet);
+  if (heirs == heirs_.end() || !operation.pinned_on.is_none() || !IsForLeader(operation.request)) return nullptr;
+  const HashRange needed = HashesOf(operation.request, operation.hashes);
+  for (const RoutingTable::Tablet& heir : heirs->second) {
+    if (heir.range.contains(needed)) return &heir.target;
+  }
+  return nullptr;
+}
+
+std::vector<CallTarget> Session::HeirsOf(const CallTarget& target) const {
+  const auto heirs = heirs_.find(target.tablet);
+  if (heirs == heirs_.end()) return {target};
+  std::vector<CallTarget> targets;
+  for (const RoutingTable::Tablet& heir : heirs->second) targets.push_back(heir.target);
+  return targets;
 }
 
 void Session::Pause(Operation* operation) {
@@ -296,16 +349,17 @@ void Session::OnPage(Operation* operation, const proto::Reply& reply) {
 
 // This attempt has no answer here; try again, where the reply says or after a pause.
 void Session::OnRefused(Operation* operation, const proto::Reply& reply, NodeId from) {
-  const bool before_append = reply.code() == proto::NOT_LEADER || reply.code() == proto::UNAVAILABLE ||
-                             reply.code() == proto::NOT_HOSTED || reply.code() == proto::OTHER_CLUSTER;
+  const bool is_elsewhere = reply.code() == proto::NOT_HOSTED || reply.code() == proto::TABLET_SPLIT;
+  const bool before_append = reply.code() == proto::NOT_LEADER || reply.code() == proto::UNAVAILABLE || is_elsewhere ||
+                             reply.code() == proto::OTHER_CLUSTER;
   if (before_append && options_.refusal_is_final) operation->unsettled.erase(reply.attempt());
   if (!operation->in_flight || reply.attempt() != operation->attempts) return;
   if (!operation->pinned_on.is_none()) {
     return reply.code() == proto::UNAVAILABLE ? Pause(operation) : Finish(operation, Outcome::kFail, reply);
   }
   RestartScan(operation);
-  operation->not_hosted = operation->not_hosted || reply.code() == proto::NOT_HOSTED;
-  if (reply.code() == proto::NOT_HOSTED && IsForLeader(operation->request)) Locate();
+  operation->not_hosted = operation->not_hosted || is_elsewhere;
+  if (is_elsewhere && IsForLeader(operation->request)) Locate();
   const NodeId hint{reply.leader_node()};
   if (reply.code() == proto::NOT_LEADER && !hint.is_none() && hint != from && IsForLeader(operation->request)) {
     leaders_[operation->tablet] = hint;
@@ -362,6 +416,7 @@ void Session::Finish(Operation* operation, Outcome outcome, const proto::Reply& 
   result.reply = reply;
   result.attempts = static_cast<int>(operation->attempts);
   result.replied_by = operation->replied_by;
+  result.tablet = operation->tablet;
   result.deadline_us = operation->deadline_us;
   if (outcome == Outcome::kOk) result.rows = std::move(operation->rows);
   // Out of the books first: `done` may start, extend or abandon operations.

@@ -7,6 +7,9 @@
 // takes that knowledge away: the copy of a refused request may yet reach a node that has become the leader (see
 // Options::refusal_is_final).
 //
+// An operation on a tablet that was split goes on at the heir that has its keys, under the same request id. If no one
+// heir has them all, it ends with TABLET_SPLIT.
+//
 // Loop rule: all calls and callbacks on the client's loop. Deterministic: no randomness, ordered containers.
 
 #ifndef SUT_CLIENT_SESSION_H_
@@ -42,6 +45,7 @@ struct CallResult {
   proto::Reply reply;
   int attempts = 0;
   NodeId replied_by;             // the node that sent the last reply; none if none came in
+  TabletId tablet;               // The operation ended there: at the tablet that was named, or at an heir of it.
   int64_t deadline_us = 0;       // that the operation had in the end
   std::vector<proto::Row> rows;  // of a Scan that is ok: all pages
 };
@@ -70,6 +74,8 @@ class Session {
     uint64_t identity = 0;
     // A request that names the node of a pin fails once that node has been silent for so long.
     int64_t silence_us_max = 0;
+    // The caller of a request without keys needs only these hashes, so that an heir that has them can answer.
+    HashRange hashes = {};
   };
   using Done = std::function<void(const CallResult&)>;
 
@@ -82,6 +88,8 @@ class Session {
     return Call(target, std::move(body), CallOptions{.deadline_us = deadline_us}, std::move(done));
   }
   CallTarget MasterTarget() const { return {kMasterTablet, options_.masters}; }
+  // Returns the tablets that have the rows of this one, as far as the session has learnt of splits.
+  std::vector<CallTarget> HeirsOf(const CallTarget& target) const;
 
   // Takes what has arrived for this client. What is not a reply to one of its open operations is ignored.
   void OnEnvelope(const proto::Envelope& envelope);
@@ -116,6 +124,8 @@ class Session {
   // Asks the master where the tablets are, unless that is under way, and sends open operations there from then on.
   void Locate();
   void TakePlaces(const proto::Reply::TableList& list);
+  // Returns the heir of the operation's tablet that can answer it, or null if none is known.
+  const CallTarget* FindHeir(const Operation& operation) const;
   uint64_t FirstIncomplete(uint64_t own_sequence) const;
 
   // Replies; `from` is the node that sent it.
@@ -141,8 +151,9 @@ class Session {
   Open open_;                        // by sequence
   std::set<uint64_t> open_changes_;  // the sequences of those that are not reads
   uint64_t next_sequence_ = 1;
-  uint64_t seen_time_ = 0;              // the latest hybrid time in any reply
-  std::map<TabletId, NodeId> leaders_;  // as far as replies told
+  uint64_t seen_time_ = 0;                                       // the latest hybrid time in any reply
+  std::map<TabletId, NodeId> leaders_;                           // as far as replies told
+  std::map<TabletId, std::vector<RoutingTable::Tablet>> heirs_;  // The master's last list had these splits.
   bool locating_ = false;
   std::optional<int64_t> armed_for_us_;  // the earliest timer that still counts
   std::shared_ptr<Session*> self_;       // timers hold it weakly: they may outlive the session

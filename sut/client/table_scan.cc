@@ -21,6 +21,10 @@ constexpr uint64_t kHoldUsMax = 1'600'000;
 // A node that answers nothing for so many times the hold has lost its pin, or will.
 constexpr int64_t kSilenceFactor = 4;
 
+bool WasSplit(const CallResult& result) {
+  return result.outcome == Outcome::kFail && result.reply.code() == proto::TABLET_SPLIT;
+}
+
 class TableScan : public std::enable_shared_from_this<TableScan> {
  public:
   TableScan(Session* session, const std::vector<CallTarget>& tablets, const Session::CallOptions& options,
@@ -29,7 +33,12 @@ class TableScan : public std::enable_shared_from_this<TableScan> {
     for (const CallTarget& target : tablets) tablets_.push_back({.target = target, .pinned = {}, .read = {}});
   }
 
-  void Begin() { AskAll(PinTablet::ASK); }
+  void Begin() {
+    for (const Tablet& tablet : std::exchange(tablets_, {})) {
+      for (const CallTarget& heir : session_->HeirsOf(tablet.target)) tablets_.push_back({heir, {}, {}});
+    }
+    AskAll(PinTablet::ASK);
+  }
 
  private:
   struct Tablet {
@@ -94,7 +103,7 @@ class TableScan : public std::enable_shared_from_this<TableScan> {
       tablets_[number].pinned = result;
     }
     // The first reason that is none to start over counts.
-    const bool ends = result.outcome == Outcome::kIndeterminate || !IsPinned();
+    const bool ends = result.outcome == Outcome::kIndeterminate || (!IsPinned() && !WasSplit(result));
     if (result.outcome != Outcome::kOk && (!failed_ || (ends && !is_over_))) {
       failed_ = result;
       is_over_ = ends;
@@ -109,7 +118,7 @@ class TableScan : public std::enable_shared_from_this<TableScan> {
     if (failed_ && is_over_) return Finish();
     if (failed_) {
       hold_us_ = std::min(2 * hold_us_, kHoldUsMax);
-      return AskAll(PinTablet::ASK);
+      return Begin();
     }
     if (is_reading_) return Finish();
     if (step_ == PinTablet::ASK) return AskAll(PinTablet::PIN);
@@ -149,12 +158,13 @@ class TableScan : public std::enable_shared_from_this<TableScan> {
 void ScanTablets(Session* session, const std::vector<CallTarget>& tablets, const Session::CallOptions& options,
                  TableScanDone done) {
   SUT_CHECK(!tablets.empty(), "a scan of no tablet");
-  if (tablets.size() == 1) {
+  if (tablets.size() == 1 && session->HeirsOf(tablets.front()).size() == 1) {
     // It is read at one moment anyway.
     proto::Request request;
     request.mutable_scan();
-    session->Call(tablets.front(), std::move(request), options,
-                  [done = std::move(done)](const CallResult& result) { done({result}); });
+    session->Call(tablets.front(), std::move(request), options, [=, done = std::move(done)](const CallResult& result) {
+      WasSplit(result) ? ScanTablets(session, tablets, options, done) : done({result});
+    });
     return;
   }
   std::make_shared<TableScan>(session, tablets, options, std::move(done))->Begin();

@@ -20,8 +20,8 @@
 
 namespace sut {
 
-// One result for each tablet, in their order. They are all ok, with the rows and the place in the log that they are of,
-// or all tell why there is no result.
+// One result for each tablet, in their order; a tablet that was split has one for each heir. They are all ok, with the
+// rows and the place in the log that they are of, or all tell why there is no result.
 using TableScanDone = std::function<void(const std::vector<CallResult>&)>;
 
 // Starts a scan. `done` is called once, not before this function has returned. The session outlives the scan. REQUIRES:

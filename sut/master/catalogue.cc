@@ -37,6 +37,9 @@ void PutRow(const Transition& transition, StoreBatch* batch) {
     batch->Put(RowKey(kSchedule, transition.schedule->id()), transition.schedule->SerializeAsString());
   }
   if (transition.schedule_gone) batch->Delete(RowKey(kSchedule, Bytes(*transition.schedule_gone)));
+  for (const auto& one : transition.split_snapshots) batch->Put(RowKey(kSnapshot, one.id()), one.SerializeAsString());
+  for (const auto& one : transition.split_restorations)
+    batch->Put(RowKey(kRestoration, one.id()), one.SerializeAsString());
 }
 
 template <typename Id, typename Info>
@@ -106,7 +109,7 @@ proto::Reply Catalogue::ApplyCommand(const proto::CatalogueCommand& command, Hyb
   if (makes_snapshot && transition.snapshot) {
     transition.snapshot->set_created_us(time.value >> HybridClock::kLogicalBits);
   }
-  PutRow(transition, batch);
+  if (!command.has_split_tablet() || !bugs_.has(Bug::kSplitNotSaved)) PutRow(transition, batch);
   proto::Reply reply = transition.reply;
   staged_ = std::move(transition);
   return reply;

@@ -11,6 +11,8 @@
 #include "sut/master/replica_rules.h"
 #include "sut/master/rules.h"
 #include "sut/master/schedule_rules.h"
+#include "sut/master/split_rules.h"
+#include "sut/master/stored_id.h"
 #include "sut/master/table_rules.h"
 
 namespace sut {
@@ -123,7 +125,8 @@ Transition DeleteSnapshot(const CatalogueState& state, const proto::CatalogueCom
   }
   const RestorationInfo* user =
       FindRunning(state, [&](const RestorationInfo& restoration) { return restoration.snapshot() == command.id(); });
-  if (user != nullptr && !bugs.has(Bug::kDeleteDuringRestore)) {
+  const bool is_careless = command.by_schedule() && bugs.has(Bug::kExpiryDuringRestore);
+  if (user != nullptr && !bugs.has(Bug::kDeleteDuringRestore) && !is_careless) {
     return Refuse(proto::RESTORATION_RUNNING,
                   absl::StrCat("Cannot delete snapshot ", shown, ", restoration ", Shown(user->id()),
                                " is in progress and using snapshot ", shown));
@@ -138,6 +141,8 @@ bool ShareTable(const SnapshotInfo& a, const SnapshotInfo& b) {
 
 Transition RestoreSnapshot(const CatalogueState& state, const proto::CatalogueCommand::RestoreSnapshot& command,
                            BugSet bugs) {
+  if (command.refused_code() != 0)
+    return Refuse(static_cast<proto::Code>(command.refused_code()), command.refused_message());
   if (const RestorationInfo* known = Find(state.restorations, command.restoration()); known != nullptr) {
     if (known->snapshot() == command.snapshot()) return Accept();
     return Refuse(proto::ALREADY_EXISTS, absl::StrCat("Another restoration has the id ", Shown(command.restoration())));
@@ -308,6 +313,12 @@ Transition Decide(const CatalogueState& state, const proto::CatalogueCommand& co
       return ChangeReplicas(state, command.change_replicas());
     case proto::CatalogueCommand::kReplicaDone:
       return SetReplicaDone(state, command.replica_done());
+    case proto::CatalogueCommand::kEditSchedule:
+      return EditSchedule(state, command.edit_schedule());
+    case proto::CatalogueCommand::kSplitTablet:
+      return SplitTablet(state, command.split_tablet(), bugs);
+    case proto::CatalogueCommand::kSplitStepDone:
+      return SetSplitStepDone(state, command.split_step_done());
     case proto::CatalogueCommand::OP_NOT_SET:
       break;
   }
@@ -331,6 +342,8 @@ void ApplyTransition(const Transition& transition, CatalogueState* state) {
     state->schedules[IdFromBytes<ScheduleId>(transition.schedule->id()).value()] = *transition.schedule;
   }
   if (transition.schedule_gone) state->schedules.erase(*transition.schedule_gone);
+  for (const auto& one : transition.split_snapshots) state->snapshots[StoredId<SnapshotId>(one.id())] = one;
+  for (const auto& one : transition.split_restorations) state->restorations[StoredId<RestorationId>(one.id())] = one;
 }
 
 bool AwaitsCut(const SnapshotInfo& snapshot) {
@@ -377,6 +390,9 @@ const proto::TabletInfo* FindTablet(const CatalogueState& state, TabletId tablet
   for (const auto& [table_id, table] : state.tables) {
     for (const auto& candidate : table.tablets()) {
       if (candidate.id() == id) return &candidate;
+    }
+    for (const auto& parent : table.split_parents()) {
+      if (parent.id() == id) return &parent;
     }
   }
   return nullptr;

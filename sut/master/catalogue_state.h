@@ -2,8 +2,8 @@
 //
 // Contract: Decide is a pure function, so every replica of the master's group reaches the same state and gives the same
 // reply; a refusal names the reason that holds in the state it was decided in. A command changes at most one object,
-// and with a table perhaps its keyspace. Ids come with the command, never from here, but for those of new replicas:
-// they count up in their tablet.
+// and with a table perhaps its keyspace, or what names a tablet that is split (split_rules.h). Ids come with the
+// command, never from here, but for those of new replicas: they count up in their tablet.
 //
 //   snapshot:    CREATING -> COMPLETE | FAILING -> FAILED;  COMPLETE | FAILED -> DELETING -> DELETED (a tombstone)
 //
@@ -26,6 +26,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sut/base/bugs.h"
 #include "sut/base/ids.h"
@@ -55,6 +56,9 @@ struct Transition {
   std::optional<proto::RestorationInfo> restoration;
   std::optional<proto::ScheduleInfo> schedule;
   std::optional<ScheduleId> schedule_gone;
+  // These come with a table in which two children take the place of a tablet.
+  std::vector<proto::SnapshotInfo> split_snapshots;
+  std::vector<proto::RestorationInfo> split_restorations;
 
   bool changes() const {
     return keyspace || keyspace_gone || table || table_gone || snapshot || restoration || schedule || schedule_gone;
@@ -66,7 +70,7 @@ Transition Decide(const CatalogueState& state, const proto::CatalogueCommand& co
 // Puts the changed object in its place.
 void ApplyTransition(const Transition& transition, CatalogueState* state);
 
-// The tablet of that id in any table; null if there is none.
+// The tablet of that id in any table, also one that was split and still has replicas; null if there is none.
 const proto::TabletInfo* FindTablet(const CatalogueState& state, TabletId tablet);
 
 // Returns whether a tablet of the snapshot has still to adopt the directories that are placed for it by hand.

@@ -62,7 +62,7 @@ void Coordinator::Refresh() {
     uncut_.insert(id);
     watch(id);
   }
-  for (const Action& action : NextActions(needs_.catalogue->state())) {
+  for (const Action& action : NextActions(needs_.catalogue->state(), options_.bugs)) {
     const auto* call = std::get_if<TabletCall>(&action);
     const bool creates = call != nullptr && call->kind == proto::TabletSnapshotOp::CREATE;
     if (creates && forgotten_.contains(call->snapshot)) continue;
@@ -194,13 +194,14 @@ void Coordinator::MakeCall(const Action& action, Progress* progress) {
   progress->asked = Destination(action, *progress);
   const Call call{.action = action, .attempt = progress->attempts, .term = term_, .node = progress->asked};
   const LogicalIdentity identity{Mix({ActionIdentity(action), term_.value, progress->attempts})};
-  needs_.sender->Send(call.node, RequestFor(needs_.catalogue->state(), action), identity,
+  needs_.sender->Send(call.node, RequestFor(needs_.catalogue->state(), action, options_.bugs), identity,
                       [this, call](const proto::Reply& reply) { OnReply(call, reply); });
   needs_.probes->Hit(Probe::kReconcileCalled, kMasterTablet);
 }
 
 NodeId Coordinator::Destination(const Action& action, const Progress& progress) const {
   if (const auto* call = std::get_if<ReplicaCall>(&action)) return call->node;
+  if (!AskedTablet(action)) return std::get<SplitCall>(action).node;
   const TabletId tablet = *AskedTablet(action);
   if (const auto leader = leaders_.find(tablet); leader != leaders_.end()) return leader->second;
   const proto::TabletInfo* info = FindTablet(needs_.catalogue->state(), tablet);
@@ -234,7 +235,7 @@ void Coordinator::OnReply(const Call& call, const proto::Reply& reply) {
     // The answer to any attempt will do, since the action is idempotent.
     progress->in_flight = false;
     progress->confirmed = true;
-    if (AskedTablet(call.action)) {
+    if (!std::holds_alternative<ReplicaCall>(call.action)) {
       OnTabletDone(call, reply);
     } else {
       OnReplicaDone(call);
@@ -287,7 +288,7 @@ bool Coordinator::FollowHint(const Call& call, const proto::Reply& reply, Progre
 }
 
 void Coordinator::OnTabletDone(const Call& call, const proto::Reply& reply) {
-  leaders_[*AskedTablet(call.action)] = call.node;
+  if (const auto tablet = AskedTablet(call.action)) leaders_[*tablet] = call.node;
   ProposeChange(DoneCommand(call.action, reply), [this, action = call.action] { Retry(action); });
 }
 

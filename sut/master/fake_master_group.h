@@ -21,6 +21,7 @@ class FakeMasterGroup : public ReplicatedGroup {
 
   bool is_leader() const override { return leads_; }
   Term term() const override { return term_; }
+  bool is_new_leader() const override { return false; }
   void Propose(proto::Command command, std::function<void(proto::Reply)> done) override {
     if (!leads_) return done(Code(proto::NOT_LEADER));
     proposed_.push_back({std::move(command), std::move(done)});

@@ -37,7 +37,7 @@ const ScheduleInfo* ScheduleFor(const CatalogueState& state, const SnapshotInfo&
 
 // Returns why the schedule can't go back to that moment, as far as that is certain already.
 std::optional<RestoreStep> CantGoBack(const CatalogueState& state, const ScheduleInfo& schedule, uint64_t time,
-                                      uint64_t now_us) {
+                                      uint64_t now_us, BugSet bugs) {
   if (time >> HybridClock::kLogicalBits > now_us) {
     return NoRestore(proto::OUTSIDE_HISTORY,
                      absl::StrCat("Cannot restore to ", rules::ShownTime(time), ", which is in the future"));
@@ -45,7 +45,8 @@ std::optional<RestoreStep> CantGoBack(const CatalogueState& state, const Schedul
   uint64_t begin = UINT64_MAX;
   for (const auto& [id, snapshot] : state.snapshots) {
     if (snapshot.schedule() != schedule.id()) continue;
-    begin = std::min(begin, rules::HistoryBegin(snapshot).value_or(UINT64_MAX));
+    const std::optional<uint64_t> own = rules::HistoryBegin(snapshot);
+    if (own) begin = std::min(begin, bugs.has(Bug::kOldestSnapshotHasNoPast) ? snapshot.cut_begun() : *own);
   }
   if (begin == UINT64_MAX) {
     return NoRestore(proto::SNAPSHOT_NOT_COMPLETE,
@@ -97,13 +98,17 @@ RestoreStep NextRestoreStep(const CatalogueState& state, const RestoreCommand& w
       return NoRestore(proto::NOT_FOUND,
                        absl::StrCat("Could not find snapshot schedule: ", rules::Shown(wanted.schedule())));
     }
-    if (auto refusal = CantGoBack(state, *schedule, wanted.time(), now_us)) return *std::move(refusal);
+    if (auto refusal = CantGoBack(state, *schedule, wanted.time(), now_us, bugs)) return *std::move(refusal);
   } else {
-    const RestoreStep alone = NothingFirst(wanted);
+    RestoreStep alone = NothingFirst(wanted);
     const SnapshotInfo* snapshot = rules::Find(state.snapshots, wanted.snapshot());
     if (snapshot != nullptr) schedule = ScheduleFor(state, *snapshot);
-    // The log refuses it like every other restore that is refused in any case.
-    if (schedule == nullptr || !Decide(state, alone.command, bugs).changes()) return alone;
+    if (schedule == nullptr) return alone;
+    // The directories of an import are looked at later. Any other obstacle may be gone when the log gets to the
+    // request, which must not run unguarded then.
+    alone.command.mutable_restore_snapshot()->set_placed(true);
+    const Transition tried = Decide(state, alone.command, bugs);
+    if (!tried.changes()) return NoRestore(tried.reply.code(), tried.reply.message());
   }
   proto::CatalogueCommand first = FirstSnapshot(*schedule, wanted.restoration());
   const SnapshotInfo* made = rules::Find(state.snapshots, first.create_snapshot().id());

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "sut/master/replica_rules.h"
 #include "sut/master/rules.h"
+#include "sut/master/split_rules.h"
 #include "sut/master/table_rules.h"
 
 namespace sut::rules {
@@ -15,6 +16,12 @@ using Import = proto::CatalogueCommand::ImportSnapshot;
 
 // Refused, or without change if the parts are the table's tablets.
 Transition CheckParts(const proto::TableInfo& table, const Import::Table& parts) {
+  const auto is_outdated = [&table](const Import::Tablet& part) { return WasSplit(table, part.tablet()); };
+  if (std::any_of(table.tablets().begin(), table.tablets().end(), SplitIsRunning) ||
+      std::any_of(parts.tablets().begin(), parts.tablets().end(), is_outdated)) {
+    return Refuse(proto::CHANGE_RUNNING, absl::StrCat("A tablet of table ", table.keyspace(), ".", table.name(),
+                                                      " is being split: try again later"));
+  }
   if (parts.tablets_size() != table.tablets_size()) {
     return Refuse(proto::BAD_REQUEST,
                   absl::StrCat("Wrong number of tablets in created table ", table.keyspace(), ".", table.name(), ": ",

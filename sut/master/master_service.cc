@@ -71,6 +71,7 @@ absl::Status Validate(const proto::Request& request) {
   switch (request.body_case()) {
     case proto::Request::kListSnapshots:
     case proto::Request::kListTables:
+    case proto::Request::kOversized:
       return absl::OkStatus();
     case proto::Request::kCatalogue: {
       const absl::Status status = ValidateRequestId(request.id());
@@ -110,6 +111,8 @@ void MasterService::Handle(const proto::Request& request, std::function<void(pro
   }
   if (request.has_list_snapshots() || request.has_list_tables()) {
     HandleList(request, std::move(answer));
+  } else if (request.has_oversized()) {
+    HandleOversized(request, std::move(answer));
   } else if (request.catalogue().has_restore_snapshot()) {
     HandleGuardedRestore(request, std::move(answer));
   } else {
@@ -126,7 +129,8 @@ void MasterService::HandleChange(const proto::Request& request, std::function<vo
 }
 
 void MasterService::HandleGuardedRestore(const proto::Request& request, std::function<void(proto::Reply)> done) {
-  if (needs_.catalogue->state().schedules.empty() && request.catalogue().restore_snapshot().schedule().empty()) {
+  const bool may_have_schedule = !needs_.catalogue->state().schedules.empty() || needs_.group->is_new_leader();
+  if (!may_have_schedule && request.catalogue().restore_snapshot().schedule().empty()) {
     return HandleRestore(request, std::move(done));
   }
   // The catalogue may be behind the log.
@@ -137,8 +141,14 @@ void MasterService::HandleGuardedRestore(const proto::Request& request, std::fun
     const proto::Reply later =
         RefusedReply(proto::UNAVAILABLE, "The snapshot that comes before the restore is being made");
     switch (step.kind) {
-      case RestoreStep::Kind::kRefuse:
-        return done(step.refusal);
+      case RestoreStep::Kind::kRefuse: {
+        proto::Request refused = request;
+        auto* restore = refused.mutable_catalogue()->mutable_restore_snapshot();
+        restore->clear_snapshot();  // A server that does not know the next two fields then refuses it, too.
+        restore->set_refused_code(step.refusal.code());
+        restore->set_refused_message(step.refusal.message());
+        return HandleChange(refused, done);
+      }
       case RestoreStep::Kind::kWait:
         return done(later);
       case RestoreStep::Kind::kCreateFirst: {
@@ -178,6 +188,14 @@ void MasterService::HandleRestore(const proto::Request& request, std::function<v
     if (!status.ok()) command->set_not_placed(absl::StrCat("Cannot restore snapshot, ", status.message()));
     HandleChange(checked, done);
   });
+}
+
+void MasterService::HandleOversized(const proto::Request& request, std::function<void(proto::Reply)> done) {
+  proto::Command command;
+  *command.mutable_catalogue()->mutable_split_tablet() = request.oversized();
+  const Transition transition = Decide(needs_.catalogue->state(), command.catalogue(), bugs_);
+  if (!transition.changes()) return done(transition.reply);
+  needs_.group->Propose(std::move(command), std::move(done));
 }
 
 void MasterService::HandleList(const proto::Request& request, std::function<void(proto::Reply)> done) {

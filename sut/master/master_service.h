@@ -45,6 +45,8 @@ class MasterService {
   void HandleGuardedRestore(const proto::Request& request, std::function<void(proto::Reply)> done);
   // What was placed for an imported snapshot is looked at before its first restoration is proposed.
   void HandleRestore(const proto::Request& request, std::function<void(proto::Reply)> done);
+  // Begins the split of a tablet that has reported its size, if nothing is in the way.
+  void HandleOversized(const proto::Request& request, std::function<void(proto::Reply)> done);
   void HandleList(const proto::Request& request, std::function<void(proto::Reply)> done);
 
   const BugSet bugs_;

@@ -7,6 +7,8 @@
 #include "sut/base/check.h"
 #include "sut/base/prng.h"
 #include "sut/master/replica_rules.h"
+#include "sut/master/schedule_rules.h"
+#include "sut/master/split_rules.h"
 #include "sut/master/stored_id.h"
 
 namespace sut {
@@ -16,6 +18,7 @@ using proto::RestorationInfo;
 using proto::SnapshotInfo;
 using proto::TableInfo;
 using proto::TabletSnapshotOp;
+using SplitStepDone = proto::CatalogueCommand::SplitStepDone;
 
 // Returns what a snapshot in this state asks of its tablets, if anything.
 std::optional<TabletSnapshotOp::Kind> KindFor(SnapshotInfo::State state) {
@@ -57,9 +60,9 @@ ReplicaCall CallOf(ReplicaCall::Kind kind, TableId table, const proto::TabletInf
 }
 
 void AddReplicaCalls(ReplicaCall::Kind kind, TableId id, const TableInfo& table, std::vector<Action>* actions) {
-  for (const auto& tablet : table.tablets()) {
-    for (const auto& replica : tablet.replicas()) {
-      actions->push_back(CallOf(kind, id, tablet, replica));
+  for (const auto* tablets : {&table.tablets(), &table.split_parents()}) {
+    for (const auto& tablet : *tablets) {
+      for (const auto& replica : tablet.replicas()) actions->push_back(CallOf(kind, id, tablet, replica));
     }
   }
 }
@@ -106,11 +109,25 @@ void AddMembershipActions(TableId id, const proto::TabletInfo& tablet, std::vect
   }
 }
 
+void AddSplitActions(TableId id, const TableInfo& table, BugSet bugs, std::vector<Action>* actions) {
+  for (const rules::SplitStep& due : rules::DueSplitSteps(table)) {
+    if (due.step == SplitStepDone::REMOVE_PARENT && bugs.has(Bug::kSplitParentNeverRemoved)) continue;
+    const proto::ReplicaInfo& replica = due.replica != nullptr ? *due.replica : proto::ReplicaInfo::default_instance();
+    actions->push_back(SplitCall{.step = due.step,
+                                 .table = id,
+                                 .tablet = StoredId<TabletId>(due.tablet->id()),
+                                 .replica = ReplicaId{replica.replica()},
+                                 .node = NodeId{replica.node()}});
+  }
+}
+
 // A dropped table is still hosted to the end: what is under way on its tablets needs their leaders.
-void AddTableActions(const CatalogueState& state, TableId id, const TableInfo& table, std::vector<Action>* actions) {
+void AddTableActions(const CatalogueState& state, TableId id, const TableInfo& table, BugSet bugs,
+                     std::vector<Action>* actions) {
   if (IsRemovable(state, table)) return AddReplicaCalls(ReplicaCall::Kind::kRemove, id, table, actions);
   if (!table.hosted()) AddReplicaCalls(ReplicaCall::Kind::kHost, id, table, actions);
   for (const auto& tablet : table.tablets()) AddMembershipActions(id, tablet, actions);
+  AddSplitActions(id, table, bugs, actions);
   if (table.state() != TableInfo::DROPPING) return;
   for (const auto& tablet : table.tablets()) {
     if (!tablet.closed()) actions->push_back(CloseCall{.table = id, .tablet = StoredId<TabletId>(tablet.id())});
@@ -140,12 +157,24 @@ void AddRestorationActions(const CatalogueState& state, RestorationId id, const 
   }
 }
 
+const proto::ScheduleInfo* ScheduleOfTablet(const CatalogueState& state, const std::string& tablet) {
+  for (const auto& [id, table] : state.tables) {
+    for (const auto& own : table.tablets()) {
+      if (own.id() == tablet) return rules::ScheduleOf(state, table.id());
+    }
+  }
+  return nullptr;
+}
+
 // Returns since when the tablet has to keep earlier versions of its rows: shortly before the cut of the newest complete
-// snapshot that keeps history. This one may still fail, and the next one then has to go back just as far.
+// snapshot that keeps history. This one may still fail, and the next one then has to go back just as far. Under a
+// schedule only its own snapshots count, since it can't rely on others.
 uint64_t HistoryFrom(const CatalogueState& state, const SnapshotInfo& snapshot, const std::string& tablet) {
-  uint64_t from = 0;
+  const proto::ScheduleInfo* schedule = ScheduleOfTablet(state, tablet);
+  uint64_t from = schedule != nullptr ? 1 : 0;
   for (const auto& [id, other] : state.snapshots) {
     if (!other.keeps_history() || other.state() != SnapshotInfo::COMPLETE) continue;
+    if (schedule != nullptr && other.schedule() != schedule->id()) continue;
     if (other.cut_begun() <= from || other.cut_begun() > snapshot.cut_begun()) continue;
     const bool covers = std::any_of(other.tablets().begin(), other.tablets().end(),
                                     [&tablet](const auto& part) { return part.tablet() == tablet; });
@@ -202,6 +231,30 @@ proto::Request ReplicaRequest(const CatalogueState& state, const ReplicaCall& ca
   return request;
 }
 
+proto::Request SplitRequest(const CatalogueState& state, const SplitCall& call, BugSet bugs) {
+  proto::Request request;
+  request.set_tablet(Bytes(call.tablet));
+  if (call.step == SplitStepDone::SEAL) {
+    request.mutable_seal_tablet();
+  } else if (call.step == SplitStepDone::REMOVE_PARENT) {
+    request.mutable_delete_replica()->set_table(Bytes(call.table));
+    request.mutable_delete_replica()->set_replica(call.replica.value);
+    request.mutable_delete_replica()->set_tablet_lives_on(!bugs.has(Bug::kSplitParentNotFound));
+  } else {
+    proto::CreateReplica* create = request.mutable_create_replica();
+    create->set_table(Bytes(call.table));
+    create->set_replica(call.replica.value);
+    *create->mutable_tablet() = *FindTablet(state, call.tablet);
+    create->set_parent(*create->tablet().ancestors().rbegin());
+    // The child's log begins with the group of the parent, whatever has changed in its own group since.
+    create->mutable_tablet()->clear_replicas();
+    for (const auto& replica : FindTablet(state, StoredId<TabletId>(create->parent()))->replicas()) {
+      if (rules::IsInGroup(replica)) *create->mutable_tablet()->add_replicas() = replica;
+    }
+  }
+  return request;
+}
+
 proto::CatalogueCommand ReplicaDoneCommand(TableId table, TabletId tablet, ReplicaId replica,
                                            proto::ReplicaInfo::Role role) {
   proto::CatalogueCommand command;
@@ -214,9 +267,9 @@ proto::CatalogueCommand ReplicaDoneCommand(TableId table, TabletId tablet, Repli
 
 }  // namespace
 
-std::vector<Action> NextActions(const CatalogueState& state) {
+std::vector<Action> NextActions(const CatalogueState& state, BugSet bugs) {
   std::vector<Action> actions;
-  for (const auto& [id, table] : state.tables) AddTableActions(state, id, table, &actions);
+  for (const auto& [id, table] : state.tables) AddTableActions(state, id, table, bugs, &actions);
   for (const auto& [id, snapshot] : state.snapshots) {
     const auto kind = KindFor(snapshot.state());
     if (!kind || AwaitsCut(snapshot)) continue;
@@ -232,7 +285,8 @@ std::vector<Action> NextActions(const CatalogueState& state) {
   return actions;
 }
 
-proto::Request RequestFor(const CatalogueState& state, const Action& action) {
+proto::Request RequestFor(const CatalogueState& state, const Action& action, BugSet bugs) {
+  if (const auto* call = std::get_if<SplitCall>(&action)) return SplitRequest(state, *call, bugs);
   if (const auto* call = std::get_if<TabletCall>(&action)) return TabletRequest(state, *call);
   if (const auto* call = std::get_if<CloseCall>(&action)) {
     proto::Request request;
@@ -257,6 +311,7 @@ std::optional<TabletId> AskedTablet(const Action& action) {
   if (const auto* call = std::get_if<TabletCall>(&action)) return call->tablet;
   if (const auto* call = std::get_if<CloseCall>(&action)) return call->tablet;
   if (const auto* call = std::get_if<GroupCall>(&action)) return call->tablet;
+  if (const auto* call = std::get_if<SplitCall>(&action); call != nullptr && call->node.is_none()) return call->tablet;
   return std::nullopt;
 }
 
@@ -269,6 +324,14 @@ proto::CatalogueCommand DoneCommand(const Action& action, const proto::Reply& re
   }
   if (const auto* group = std::get_if<GroupCall>(&action)) {
     return ReplicaDoneCommand(group->table, group->tablet, group->replica, RoleFor(group->kind));
+  }
+  if (const auto* split = std::get_if<SplitCall>(&action)) {
+    SplitStepDone* done = command.mutable_split_step_done();
+    done->set_step(split->step);
+    done->set_table(Bytes(split->table));
+    done->set_tablet(Bytes(split->tablet));
+    done->set_replica(split->replica.value);
+    return command;
   }
   const auto& call = std::get<TabletCall>(action);
   auto* done = command.mutable_tablet_done();
@@ -311,6 +374,9 @@ uint64_t ActionIdentity(const Action& action) {
   if (const auto* call = std::get_if<CloseCall>(&action)) return Mix({3, call->tablet.hi, call->tablet.lo});
   if (const auto* call = std::get_if<GroupCall>(&action)) {
     return Mix({5, static_cast<uint64_t>(call->kind), call->tablet.hi, call->tablet.lo, call->version});
+  }
+  if (const auto* call = std::get_if<SplitCall>(&action)) {
+    return Mix({8, static_cast<uint64_t>(call->step), call->tablet.hi, call->tablet.lo, call->replica.value});
   }
   const auto& call = std::get<ReplicaCall>(action);
   constexpr uint64_t kKinds[] = {2, 4, 6, 7};

@@ -61,17 +61,28 @@ struct ReplicaCall {
   friend auto operator<=>(const ReplicaCall&, const ReplicaCall&) = default;
 };
 
-using Action = std::variant<TabletCall, CloseCall, ReplicaCall, GroupCall>;
+// A step of a split goes to the leader of the parent if it is SEAL, and to the node of a replica otherwise.
+struct SplitCall {
+  proto::CatalogueCommand::SplitStepDone::Step step = proto::CatalogueCommand::SplitStepDone::SEAL;
+  TableId table;
+  TabletId tablet;
+  ReplicaId replica;
+  NodeId node;
+
+  friend auto operator<=>(const SplitCall&, const SplitCall&) = default;
+};
+
+using Action = std::variant<TabletCall, CloseCall, ReplicaCall, GroupCall, SplitCall>;
 
 // The actions that are due, in a fixed order and without repetition. A snapshot that awaits its cut asks for none.
-std::vector<Action> NextActions(const CatalogueState& state);
+std::vector<Action> NextActions(const CatalogueState& state, BugSet bugs = {});
 
 // The request that asks for an action; it carries no request id.
-proto::Request RequestFor(const CatalogueState& state, const Action& action);
+proto::Request RequestFor(const CatalogueState& state, const Action& action, BugSet bugs = {});
 // The tablet whose leader is asked; none if a certain node is.
 std::optional<TabletId> AskedTablet(const Action& action);
-// The catalogue command that says that a tablet has committed its part, as its reply tells. REQUIRES: AskedTablet names
-// one.
+// The catalogue command that says that a tablet has committed its part, as its reply tells. REQUIRES: it is no
+// ReplicaCall.
 proto::CatalogueCommand DoneCommand(const Action& action, const proto::Reply& reply);
 // Returns whether this is said of a table once all its replicas have answered.
 bool IsForWholeTable(const ReplicaCall& call);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sut/master/rules.h"
+#include "sut/master/split_rules.h"
 #include "sut/master/table_rules.h"
 
 namespace sut::rules {
@@ -46,15 +47,6 @@ uint64_t NextReplica(const TabletInfo& tablet) {
   uint64_t last = tablet.last_replica();
   for (const ReplicaInfo& replica : tablet.replicas()) last = std::max(last, replica.replica());
   return last + 1;
-}
-
-// A directory that was placed at the replicas by hand is at those that there were.
-bool AwaitsPlacementOf(const CatalogueState& state, const std::string& tablet) {
-  return std::any_of(state.snapshots.begin(), state.snapshots.end(), [&](const auto& entry) {
-    return std::any_of(entry.second.tablets().begin(), entry.second.tablets().end(), [&](const auto& part) {
-      return part.tablet() == tablet && part.has_source() && entry.second.state() == proto::SnapshotInfo::COMPLETE;
-    });
-  });
 }
 
 // Why the change can't be made of this tablet; OK if it can. `leaving` is what is on remove_node, if anything.
@@ -103,6 +95,14 @@ bool KeepsReplica(const TabletInfo& tablet) {
 
 }  // namespace
 
+bool AwaitsPlacementOf(const CatalogueState& state, const std::string& tablet) {
+  return std::any_of(state.snapshots.begin(), state.snapshots.end(), [&](const auto& entry) {
+    return std::any_of(entry.second.tablets().begin(), entry.second.tablets().end(), [&](const auto& part) {
+      return part.tablet() == tablet && part.has_source() && entry.second.state() == proto::SnapshotInfo::COMPLETE;
+    });
+  });
+}
+
 bool ChangeIsRunning(const TabletInfo& tablet) {
   return std::any_of(tablet.replicas().begin(), tablet.replicas().end(), [](const ReplicaInfo& replica) {
     return IsComing(replica) || replica.role() == ReplicaInfo::LEAVING;
@@ -144,6 +144,9 @@ Transition ChangeReplicas(const CatalogueState& state, const proto::CatalogueCom
   }
   TableInfo table = *known;
   TabletInfo* tablet = FindTablet(&table, command.tablet());
+  if (tablet == nullptr ? WasSplit(table, command.tablet()) : tablet->splitting()) {
+    return Refuse(proto::CHANGE_RUNNING, "The tablet is split: change the replicas of its children");
+  }
   if (tablet == nullptr) {
     return Refuse(proto::NOT_FOUND, absl::StrCat("Tablet ", Shown(command.tablet()), " not found"));
   }

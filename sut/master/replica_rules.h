@@ -27,6 +27,8 @@ Transition SetReplicaDone(const CatalogueState& state, const proto::CatalogueCom
 
 // Returns whether one of the tablet's replicas is on its way into the group or out of it.
 bool ChangeIsRunning(const proto::TabletInfo& tablet);
+// Returns whether the tablet has still to adopt a directory that is placed by hand, at the replicas that it has now.
+bool AwaitsPlacementOf(const CatalogueState& state, const std::string& tablet);
 // Returns whether the replica may hold the tablet's data and answer for it.
 bool IsInGroup(const proto::ReplicaInfo& replica);
 

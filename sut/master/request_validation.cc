@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sut/base/ids.h"
+#include "sut/master/table_rules.h"
 #include "sut/tablet/partition.h"
 
 namespace sut {
@@ -15,8 +16,6 @@ constexpr size_t kNameBytesMax = 256;
 constexpr uint64_t kIntervalUsMin = 1'000'000;
 constexpr uint64_t kIntervalUsMax = uint64_t{3'650} * 86'400 * 1'000'000;
 constexpr size_t kSchemaBytesMax = 64 << 10;
-// Each replica of a tablet holds files open, and a node that can't open them all does not start again.
-constexpr int kTabletsMax = 64;
 // Replicas that join later are given the ids above those of the first ones, which must not run out.
 constexpr uint64_t kFirstReplicaIdMax = uint64_t{1} << 32;
 
@@ -43,15 +42,16 @@ absl::Status ValidateReplicas(const proto::TabletInfo& tablet) {
     if (!replicas.insert(replica.replica()).second || !nodes.insert(replica.node()).second) {
       return absl::InvalidArgumentError("A tablet names a replica or a node twice");
     }
-    if (replica.role() != proto::ReplicaInfo::VOTER) return absl::InvalidArgumentError("A replica is no voter");
+    if (replica.role() != proto::ReplicaInfo::VOTER || replica.awaits_parent())
+      return absl::InvalidArgumentError("A replica is no voter");
   }
   if (replicas.empty()) return absl::InvalidArgumentError("A tablet has no replica");
   return absl::OkStatus();
 }
 
 absl::Status ValidateTablets(const proto::TableInfo& table) {
-  if (table.tablets_size() > kTabletsMax) {
-    return absl::InvalidArgumentError(absl::StrCat("A table has at most ", kTabletsMax, " tablets"));
+  if (table.tablets_size() > rules::kTabletsMax) {
+    return absl::InvalidArgumentError(absl::StrCat("A table has at most ", rules::kTabletsMax, " tablets"));
   }
   uint32_t covered = 0;
   std::set<std::string> ids;
@@ -64,7 +64,8 @@ absl::Status ValidateTablets(const proto::TableInfo& table) {
     }
     covered = tablet.hash_end();
     if (tablet.closed()) return absl::InvalidArgumentError("A tablet of a new table is closed");
-    if (tablet.membership_version() != 0 || tablet.last_replica() != 0) {
+    if (tablet.membership_version() != 0 || tablet.last_replica() != 0 || tablet.splitting() ||
+        !tablet.ancestors().empty()) {
       return absl::InvalidArgumentError("The replicas of a new table have a past");
     }
     if (const absl::Status status = ValidateReplicas(tablet); !status.ok()) return status;
@@ -87,6 +88,7 @@ absl::Status ValidateTable(const proto::TableInfo& table) {
   }
   if (table.schema().size() > kSchemaBytesMax) return absl::InvalidArgumentError("The schema is too large");
   if (table.state() != proto::TableInfo::CREATING) return absl::InvalidArgumentError("A new table is not CREATING");
+  if (!table.split_parents().empty()) return absl::InvalidArgumentError("A new table has tablets that were split");
   return ValidateTablets(table);
 }
 
@@ -115,6 +117,13 @@ absl::Status ValidateCreateSchedule(const proto::ScheduleInfo& schedule) {
     return absl::InvalidArgumentError("Snapshots of a schedule have to be kept until the next one is made");
   }
   return ValidateTableIds(schedule.tables());
+}
+
+absl::Status ValidateEditSchedule(const proto::CatalogueCommand::EditSchedule& change) {
+  if ((change.interval_us() != 0 && change.interval_us() < kIntervalUsMin) || change.retention_us() > kIntervalUsMax) {
+    return absl::InvalidArgumentError("A snapshot schedule has an interval from a second to ten years");
+  }
+  return ValidateId("snapshot schedule", change.id());
 }
 
 absl::Status ValidateDeleteSnapshot(const proto::CatalogueCommand::DeleteSnapshot& change) {
@@ -167,6 +176,7 @@ absl::Status ValidateImportSnapshot(const proto::CatalogueCommand::ImportSnapsho
 
 absl::Status ValidateRestoreSnapshot(const proto::CatalogueCommand::RestoreSnapshot& change) {
   if (const absl::Status status = ValidateId("restoration", change.restoration()); !status.ok()) return status;
+  if (change.refused_code() != 0) return absl::InvalidArgumentError("Only the master refuses a restore");
   if (change.schedule().empty()) return ValidateId("snapshot", change.snapshot());
   if (!change.snapshot().empty()) return absl::InvalidArgumentError("A restore of a snapshot and of a schedule");
   if (change.time() == 0) return absl::InvalidArgumentError("A restore of a schedule to no time");
@@ -195,6 +205,10 @@ absl::Status ValidateChange(const proto::CatalogueCommand& change) {
       return ValidateDeleteSnapshot(change.delete_snapshot());
     case proto::CatalogueCommand::kCreateSchedule:
       return ValidateCreateSchedule(change.create_schedule().schedule());
+    case proto::CatalogueCommand::kEditSchedule:
+      return ValidateEditSchedule(change.edit_schedule());
+    case proto::CatalogueCommand::kSplitTablet:
+      return ValidateId("tablet", change.split_tablet().tablet());
     case proto::CatalogueCommand::kDeleteSchedule:
       return ValidateId("snapshot schedule", change.delete_schedule().id());
     case proto::CatalogueCommand::kRestoreSnapshot:

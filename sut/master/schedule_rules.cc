@@ -30,6 +30,19 @@ Transition CreateSchedule(const CatalogueState& state, const proto::CatalogueCom
   return transition;
 }
 
+Transition EditSchedule(const CatalogueState& state, const proto::CatalogueCommand::EditSchedule& command) {
+  const proto::ScheduleInfo* known = Find(state.schedules, command.id());
+  if (known == nullptr) {
+    return Refuse(proto::NOT_FOUND, absl::StrCat("Could not find snapshot schedule: ", Shown(command.id())));
+  }
+  Transition transition;
+  proto::ScheduleInfo& schedule = transition.schedule.emplace(*known);
+  if (command.interval_us() != 0) schedule.set_interval_us(command.interval_us());
+  if (command.retention_us() != 0) schedule.set_retention_us(command.retention_us());
+  if (schedule.retention_us() >= schedule.interval_us()) return transition;
+  return Refuse(proto::BAD_REQUEST, "Snapshots of a schedule have to be kept until the next one is made");
+}
+
 Transition DeleteSchedule(const CatalogueState& state, const proto::CatalogueCommand::DeleteSchedule& command) {
   if (Find(state.schedules, command.id()) == nullptr) {
     return Refuse(proto::NOT_FOUND, absl::StrCat("Could not find snapshot schedule: ", Shown(command.id())));

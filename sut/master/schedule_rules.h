@@ -16,6 +16,7 @@
 namespace sut::rules {
 
 Transition CreateSchedule(const CatalogueState& state, const proto::CatalogueCommand::CreateSchedule& command);
+Transition EditSchedule(const CatalogueState& state, const proto::CatalogueCommand::EditSchedule& command);
 Transition DeleteSchedule(const CatalogueState& state, const proto::CatalogueCommand::DeleteSchedule& command);
 
 // The schedule of a table; null if it has none.

@@ -4,7 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "sut/base/hybrid_clock.h"
 #include "sut/base/prng.h"
+#include "sut/master/schedule_rules.h"
 
 namespace sut {
 namespace {
@@ -54,7 +56,10 @@ proto::CatalogueCommand NextSnapshot(const ScheduleInfo& schedule, uint64_t numb
 // Returns whether a snapshot of a schedule is to be deleted. `schedule` is null if it is gone.
 bool IsOver(const SnapshotInfo& snapshot, const ScheduleInfo* schedule, const Made& made, uint64_t now_us) {
   if (schedule == nullptr || snapshot.state() == SnapshotInfo::FAILED) return true;
-  return snapshot.created_us() < made.complete_us && snapshot.created_us() + schedule->retention_us() < now_us;
+  // It holds the moments up to its cut, which may have come long after it was asked for.
+  const uint64_t cut_us = rules::SpanOf(snapshot).value_or(proto::TimeSpan()).to() >> HybridClock::kLogicalBits;
+  return snapshot.created_us() < made.complete_us &&
+         std::max<uint64_t>(snapshot.created_us(), cut_us) + schedule->retention_us() < now_us;
 }
 
 }  // namespace
@@ -65,7 +70,8 @@ std::vector<proto::CatalogueCommand> ScheduleWork(const CatalogueState& state, u
   for (const auto& [id, schedule] : state.schedules) {
     const Made made = MadeOf(state, schedule);
     schedules[schedule.id()] = {&schedule, made};
-    if (IsDue(schedule, made, now_us)) work.push_back(NextSnapshot(schedule, made.count));
+    const bool has_given_up = bugs.has(Bug::kScheduleStopsAfterFailure) && made.tried_us > made.complete_us;
+    if (IsDue(schedule, made, now_us) && !has_given_up) work.push_back(NextSnapshot(schedule, made.count));
   }
   for (const auto& [id, snapshot] : state.snapshots) {
     if (snapshot.schedule().empty()) continue;
@@ -73,7 +79,7 @@ std::vector<proto::CatalogueCommand> ScheduleWork(const CatalogueState& state, u
     const bool is_over = schedule == schedules.end()
                              ? IsOver(snapshot, nullptr, Made(), now_us)
                              : IsOver(snapshot, schedule->second.first, schedule->second.second, now_us);
-    if (!is_over) continue;
+    if (!is_over || (bugs.has(Bug::kExpiredSnapshotsKept) && schedule != schedules.end())) continue;
     proto::CatalogueCommand command;
     command.mutable_delete_snapshot()->set_id(snapshot.id());
     command.mutable_delete_snapshot()->set_by_schedule(true);

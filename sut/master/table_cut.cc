@@ -25,6 +25,7 @@ void TableCut::Begin(SnapshotId snapshot, Term term, Done done) {
   Run& run = running_[snapshot];
   run = Run{};
   run.cut = term.value << kTermShift;
+  run.sent = cuts_ << kTermShift;  // A late reply to an earlier run of this snapshot must not pass for one to this run.
   run.done = std::move(done);
   StartOver(snapshot);
 }
@@ -51,7 +52,12 @@ void TableCut::StartOver(SnapshotId snapshot) {
   // Numbers rise over all runs of a term, so that a late request of an earlier cut changes nothing.
   run.cut = (run.cut >> kTermShift << kTermShift) + ++cuts_;
   run.begun = UINT64_MAX;
-  for (const auto& tablet : known->second.tablets()) run.tablets.try_emplace(StoredId<TabletId>(tablet.tablet()));
+  // A split may have replaced a tablet since the last attempt.
+  std::map<TabletId, Tablet> before = std::exchange(run.tablets, {});
+  for (const auto& tablet : known->second.tablets()) {
+    const auto id = StoredId<TabletId>(tablet.tablet());
+    run.tablets[id] = before[id];
+  }
   BeginStep(snapshot, CutTablet::ASK);
 }
 
@@ -134,9 +140,9 @@ void TableCut::OnReply(SnapshotId snapshot, uint64_t sent, TabletId id, const pr
 
 void TableCut::OnRefusal(SnapshotId snapshot, Run* run, TabletId id, const proto::Reply& reply) {
   leaders_.erase(id);
-  if (run->step != CutTablet::ASK) {
-    // Another leader has taken over, or the tablet has answered its clients since their replies were held back too
-    // long.
+  if (run->step != CutTablet::ASK || reply.code() == proto::TABLET_SPLIT) {
+    // Another leader has taken over, the tablet was split, or it has answered its clients since their replies were held
+    // back too long.
     const bool was_late = reply.code() == proto::CUT_LOST;
     After(options_.pause_us, snapshot, ++run->sent,
           [this, snapshot, was_late] { was_late ? StartOverSlower(snapshot) : StartOver(snapshot); });

@@ -30,6 +30,9 @@ Transition SetTableGone(const CatalogueState& state, const proto::CatalogueComma
 const proto::TableInfo* FindTable(const CatalogueState& state, const std::string& id);
 bool IsDropped(const proto::TableInfo& table);
 
+// Each replica of a tablet holds files open, and a node that can't open them all does not start again.
+inline constexpr int kTabletsMax = 64;
+
 }  // namespace sut::rules
 
 #endif  // SUT_MASTER_TABLE_RULES_H_

@@ -17,6 +17,7 @@ namespace sut {
 namespace {
 
 constexpr size_t kCallsMax = 1024;
+constexpr uint64_t kTicksPerSizeReport = 20;
 constexpr size_t kForeignNodesMax = 64;
 // A client whose clock is further ahead does not take those of the cluster along.
 constexpr int64_t kAheadUsMax = 24 * 3'600'000'000;
@@ -178,7 +179,21 @@ void Node::ArmTick() {
 void Node::Tick() {
   if (stopped_) return;
   for (const auto& [tablet, replica] : replicas_) replica->Tick();
+  if (++ticks_ % kTicksPerSizeReport == 0) ReportOversized();
   ArmTick();
+}
+
+void Node::ReportOversized() {
+  for (const auto& [tablet, replica] : replicas_) {
+    if (!replica->is_oversized()) continue;
+    proto::Request request;
+    request.set_tablet(Bytes(kMasterTablet));
+    request.mutable_oversized()->set_tablet(Bytes(tablet));
+    // No answer is needed: the report is repeated until the tablet is sealed.
+    for (const NodeId master : spec_.master_members) {
+      Send(master, request, LogicalIdentity{Mix({0x73697a65, tablet.hi, tablet.lo})}, [](const proto::Reply&) {});
+    }
+  }
 }
 
 Replica* Node::Find(const std::string& tablet) const {
@@ -309,6 +324,7 @@ void Node::CreateReplica(const proto::CreateReplica& request, ReplyCallback repl
     member->set_replica(info.replica());
     member->set_node(info.node());
   }
+  if (!request.parent().empty()) return StartChild(record, request.parent(), std::move(reply));
   StartCreation(record, request.joins() ? Replica::Origin::kJoins : Replica::Origin::kFounder, std::move(reply));
 }
 
@@ -331,6 +347,37 @@ void Node::StartCreation(const proto::ReplicaRecord& record, Replica::Origin ori
                 if (origin == Replica::Origin::kJoins) seams_->probes->Hit(Probe::kBootstrapBegun, tablet);
                 reply(Refuse(proto::OK, ""));
               });
+}
+
+void Node::StartChild(const proto::ReplicaRecord& record, const std::string& parent, ReplyCallback reply) {
+  // A node that has lost its disk has no parent either, so a child that has voted never comes back without its votes.
+  const Replica* const sealed = Find(parent);
+  struct Work {
+    std::optional<Inheritance> parent;
+    Replica::Founded founded = {};
+    bool can_repeat = false;  // An error has left nothing that counts.
+  };
+  const auto work = std::make_shared<Work>(Work{sealed == nullptr ? std::nullopt : sealed->inheritance()});
+  if (!work->parent) return reply(Refuse(proto::UNAVAILABLE, "no sealed replica of the parent is at hand"));
+  const Step make = [context = context_, record, work]() -> absl::Status {
+    const Inheritance inherited = *std::exchange(work->parent, std::nullopt);
+    auto store = MakeChildFiles(context, inherited, record);
+    work->can_repeat = !store.ok() && inherited.store->failure().ok();
+    if (!store.ok()) return store.status();
+    auto journaled = JournalChild(context, inherited.sealed, record);
+    if (journaled.ok()) work->founded = {*std::move(journaled), *std::move(store)};
+    return journaled.status();
+  };
+  const TabletId tablet = *IdFromBytes<TabletId>(record.tablet());
+  creating_.insert(tablet);
+  const auto made = [this, tablet, work, reply = std::move(reply)](absl::Status status) {
+    creating_.erase(tablet);
+    if (status.ok()) status = Host(std::move(work->founded));
+    if (status.ok()) return reply(Refuse(proto::OK, ""));
+    if (work->can_repeat) return reply(Refuse(proto::UNAVAILABLE, std::string(status.message())));
+    seams_->on_fatal(absl::StrCat("the child of a split can't be made: ", status.message()));
+  };
+  RunSequence(seams_->worker, LogicalIdentity{Mix({0x6368696c, tablet.hi, tablet.lo})}, {make}, made);
 }
 
 void Node::DeleteReplica(const proto::Request& request, ReplyCallback reply) {

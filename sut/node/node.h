@@ -86,6 +86,8 @@ class Node : private RequestSender {
   LogStore::RecoveredReplica MasterRecord() const;
   void ArmTick();
   void Tick();
+  // Tells the masters of the tablets that are led here and have grown too large.
+  void ReportOversized();
 
   // Returns a hybrid time that is later than every other one that this node knows of.
   HybridTime Now() { return hybrid_clock_.Now(seams_->clock->NowUs()); }
@@ -98,6 +100,7 @@ class Node : private RequestSender {
   // Returns what is to be said to a request for this replica without making it; none: it is to be made.
   std::optional<proto::Reply> MayNotCreate(const proto::CreateReplica& request) const;
   void StartCreation(const proto::ReplicaRecord& record, Replica::Origin origin, ReplyCallback reply);
+  void StartChild(const proto::ReplicaRecord& record, const std::string& parent, ReplyCallback reply);
   void DeleteReplica(const proto::Request& request, ReplyCallback reply);
   void StartRemoval(const RemovedReplica& removed, std::shared_ptr<TabletStore> store, ReplyCallback reply);
   // Takes a replica that has retired out of service, and keeps it until nothing can call it back any more.
@@ -112,6 +115,7 @@ class Node : private RequestSender {
   const Seams* seams_;
   bool stopped_ = false;  // by on_fatal: nothing is taken in any more
   uint64_t damaged_messages_ = 0;
+  uint64_t ticks_ = 0;
   NodeSpec spec_;
   const std::string cluster_bytes_;  // its id as envelopes carry it
   NodeLayout layout_;

@@ -49,6 +49,13 @@ class RaftInvariants {
   RaftInvariants() = default;
   explicit RaftInvariants(const Rules& rules) : rules_(rules) {}
 
+  // The group's log does not begin empty, but goes on from this entry of another group. REQUIRES: nothing was observed.
+  void BeginAt(const LogStart& start) {
+    committed_.resize(start.last.index.value);
+    committed_.push_back({start.last, start.last.term});
+    committed_configs_[start.last.index] = start.config;
+  }
+
   // To be called for each replica after every event. `log` are the entries after status.start. `incarnation` counts the
   // replica's starts; it must be a new one after each restart.
   Violation Observe(ReplicaId replica, uint64_t incarnation, const Status& status, const std::vector<Entry>& log) {

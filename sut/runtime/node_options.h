@@ -36,6 +36,10 @@ struct NodeOptions {
   uint64_t install_chunk_bytes = 64 << 10;  // 16..16 MiB
   int64_t install_timeout_us = 5'000'000;   // without progress, 100'000..
 
+  // Splits. A tablet asks to be split when its keys and values have so many bytes; with 0 it never does.
+  uint64_t split_after_bytes = 0;
+  uint32_t split_hashes_min = 256;  // No child has fewer hashes, 1..32'768.
+
   // Master.
   int64_t reconcile_interval_us = 200'000;     // 10'000..10'000'000
   int64_t tablet_call_timeout_us = 1'000'000;  // 10'000..60'000'000: after it an idempotent call is made again

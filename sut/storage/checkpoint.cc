@@ -32,7 +32,8 @@ absl::Status Damaged(const std::string& directory, std::string_view how) {
 }
 
 uint32_t FormatVersionOf(const proto::SnapshotMetadata& metadata) {
-  return metadata.has_cut() ? kSnapshotFormatVersion : 1;
+  if (metadata.narrowed()) return kSnapshotFormatVersion;
+  return metadata.has_cut() ? 2 : 1;
 }
 
 // The checksum that ends a metadata file.

@@ -29,8 +29,9 @@ namespace sut {
 
 inline constexpr char kSnapshotMetadataFile[] = "metadata";
 // The newest format. A snapshot without a cut is written in version 1, which earlier programs read too. They would
-// restore one with a cut together with what was written after it, so that has version 2.
-inline constexpr uint32_t kSnapshotFormatVersion = 2;
+// restore one with a cut together with what was written after it, so that has version 2. One that was narrowed has
+// version 3.
+inline constexpr uint32_t kSnapshotFormatVersion = 3;
 
 // Hard-links the table files of the store's durable state into the new directory `to`, and copies MANIFEST and CURRENT
 // there. Planted bugs 19 (MANIFEST is linked too), 20 (a merge gets in between, and

@@ -13,6 +13,7 @@
 #include "sut/storage/past_rows.h"
 #include "sut/storage/rocksdb_calls.h"
 #include "sut/storage/rocksdb_options.h"
+#include "sut/storage/row_bounds.h"
 #include "sut/storage/tablet_store.h"
 
 namespace sut {
@@ -43,8 +44,10 @@ absl::Status DigestRows(const StorageSeam& seam, const std::string& directory, S
     });
     if (!read.ok() || !added.ok()) return read.ok() ? added : read;
   }
+  const RowBounds bounds = RowBounds::Of(contents->metadata);
   std::string row;
   MergedRows rows(at_cut.changes(), [&](std::string_view key, std::string_view value) {
+    if (!bounds.contains(key)) return;
     row.clear();
     AddSized(key, &row);
     AddSized(value, &row);
@@ -86,7 +89,7 @@ absl::Status CheckPlaced(const SnapshotContents& contents, const PlacedExpectati
     return absl::DataLossError(
         absl::StrCat("it is of tablet ", Shown(metadata.tablet()), ", not of ", Shown(source.tablet())));
   }
-  const bool other_bounds = metadata.hash_begin() != expected.hash_begin || metadata.hash_end() != expected.hash_end;
+  const bool other_bounds = metadata.hash_begin() > expected.hash_begin || metadata.hash_end() < expected.hash_end;
   if (other_bounds && !bugs.has(Bug::kImportPairsByPosition)) {
     return absl::DataLossError("its partition bounds are others");
   }
@@ -137,6 +140,9 @@ absl::Status Adoption::Verify() {
     const absl::Status status = CheckPlaced(*contents, {source_, metadata_.hash_begin(), metadata_.hash_end()}, bugs_);
     if (!status.ok()) return absl::Status(status.code(), absl::StrCat(final_path_, ": ", status.message()));
     *metadata_.mutable_files() = contents->metadata.files();
+    const bool is_wider = contents->metadata.hash_begin() < metadata_.hash_begin() ||
+                          contents->metadata.hash_end() > metadata_.hash_end();
+    metadata_.set_narrowed((contents->metadata.narrowed() || is_wider) && !bugs_.has(Bug::kImportIgnoresBounds));
     if (contents->metadata.has_cut()) *metadata_.mutable_cut() = contents->metadata.cut();
   }
   // Who placed it need not have synced anything; and the process may have died between the rename and its fsync.

@@ -34,7 +34,8 @@ struct SnapshotContents {
 // NotFound if there is no such directory, DataLoss if it is damaged.
 absl::StatusOr<SnapshotContents> InspectSnapshotDirectory(const StorageSeam& seam, const std::string& directory);
 
-// OK if `contents` is what `source` tells, of a tablet with these bounds. DataLoss with the difference if not.
+// OK if `contents` is what `source` tells, of a tablet with these bounds or wider ones. DataLoss with the difference if
+// not.
 struct PlacedExpectation {
   proto::SnapshotSource source;
   uint32_t hash_begin = 0;
@@ -52,7 +53,7 @@ absl::Status RemovePlaced(const StorageSeam& seam, const ReplicaLayout& layout, 
 class Adoption {
  public:
   // `metadata` is what the directory is to have: the adopting snapshot, table and tablet, and the adopting entry. Its
-  // bounds are those that the placed one must have.
+  // bounds must lie within those of the placed one.
   Adoption(const StorageSeam& seam, const ReplicaLayout& layout, proto::SnapshotMetadata metadata,
            proto::SnapshotSource source, BugSet bugs = {});
 

@@ -282,7 +282,7 @@ void InstallReceiver::Commit(std::shared_ptr<TabletStore> staged, proto::Replica
     return host_.Fatal(absl::StrCat("an installed store can't be read: ", status.message()));
   }
   state_.applied = last;
-  state_.context.seams->observer->OnInstalled(state_.tablet, state_.replica, last);
+  state_.context.seams->observer->OnInstalled(state_.tablet, state_.replica, state_.observed());
   // Their entries won't be applied one by one any more.
   host_.FailProposals(last.index, "an install took the place of the entry");
   MoveDirectories();

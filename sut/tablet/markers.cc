@@ -13,6 +13,7 @@ constexpr char kRestorationKind = 'r';
 // One at most of each, under the nil id.
 constexpr char kClosedKind = 'c';
 constexpr char kHistoryKind = 'h';
+constexpr char kSealKind = 'p';
 
 std::string MarkerKey(char kind, const std::string& id) {
   return StoreKey(KeySpace::kMarker, absl::StrCat(std::string(1, kind), id));
@@ -31,6 +32,7 @@ absl::Status Markers::Load(const TabletStore& store) {
   snapshots_.clear();
   restorations_.clear();
   closed_.reset();
+  seal_.reset();
   history_.reset();
   bool parsed = true;
   const std::string end(1, static_cast<char>(static_cast<char>(KeySpace::kMarker) + 1));
@@ -45,6 +47,8 @@ absl::Status Markers::Load(const TabletStore& store) {
       parsed = parse(&restorations_[*IdFromBytes<RestorationId>(key.substr(2))]);
     } else if (kind == kClosedKind) {
       parsed = parse(&closed_.emplace());
+    } else if (kind == kSealKind) {
+      parsed = parse(&seal_.emplace());
     } else if (kind == kHistoryKind) {
       parsed = parse(&history_.emplace());
     } else {
@@ -108,12 +112,27 @@ void Markers::AddStored(std::map<std::string, std::string>* rows) const {
     (*rows)[MarkerKey(kRestorationKind, Bytes(id))] = marker.SerializeAsString();
   }
   if (closed_) (*rows)[MarkerKey(kClosedKind, UuidBytes(0, 0))] = closed_->SerializeAsString();
+  if (seal_) (*rows)[MarkerKey(kSealKind, UuidBytes(0, 0))] = seal_->SerializeAsString();
   if (history_) (*rows)[MarkerKey(kHistoryKind, UuidBytes(0, 0))] = history_->SerializeAsString();
 }
 
 void Markers::PutClosed(const proto::ClosedMarker& marker, StoreBatch* batch) {
   closed_ = marker;
   batch->Put(MarkerKey(kClosedKind, UuidBytes(0, 0)), marker.SerializeAsString());
+}
+
+std::optional<OpId> Markers::sealed() const {
+  if (!seal_) return std::nullopt;
+  return OpId{Term{seal_->op().term()}, Index{seal_->op().index()}};
+}
+
+void Markers::PutSealed(std::optional<OpId> op, StoreBatch* batch) {
+  const std::string key = MarkerKey(kSealKind, UuidBytes(0, 0));
+  seal_.reset();
+  if (!op) return batch->Delete(key);
+  seal_.emplace().mutable_op()->set_term(op->term.value);
+  seal_->mutable_op()->set_index(op->index.value);
+  batch->Put(key, seal_->SerializeAsString());
 }
 
 void Markers::PutHistory(std::optional<HybridTime> begins, StoreBatch* batch) {

@@ -46,10 +46,15 @@ class Markers {
   // Set once the tablet was closed: it serves no rows any more.
   const std::optional<proto::ClosedMarker>& closed() const { return closed_; }
 
+  // Returns the entry at which the tablet was split, if it was.
+  std::optional<OpId> sealed() const;
+
   // Adds the rows that the store must hold for these markers, by their keys. For inspections.
   void AddStored(std::map<std::string, std::string>* rows) const;
 
   void PutClosed(const proto::ClosedMarker& marker, StoreBatch* batch);
+  // With nullopt, the store is not sealed any more: it has become that of a child.
+  void PutSealed(std::optional<OpId> op, StoreBatch* batch);
   // nullopt: earlier versions are not kept any more.
   void PutHistory(std::optional<HybridTime> begins, StoreBatch* batch);
   void Put(SnapshotId id, const proto::SnapshotMarker& marker, StoreBatch* batch);
@@ -59,6 +64,7 @@ class Markers {
   std::map<SnapshotId, proto::SnapshotMarker> snapshots_;
   std::map<RestorationId, proto::RestorationMarker> restorations_;
   std::optional<proto::ClosedMarker> closed_;
+  std::optional<proto::SealMarker> seal_;
   std::optional<proto::HistoryMarker> history_;
   std::optional<Index> oldest_cut_;  // Invariant: as snapshots_ says
 

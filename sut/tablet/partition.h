@@ -4,10 +4,12 @@
 #ifndef SUT_TABLET_PARTITION_H_
 #define SUT_TABLET_PARTITION_H_
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "sut/base/ids.h"
 #include "sut/base/prng.h"
 #include "sut/storage/tablet_store.h"
 #include "sut/tablet/typed_key.h"
@@ -21,6 +23,7 @@ struct HashRange {
   uint32_t begin = 0;
   uint32_t end = kHashSpace;
   bool contains(uint32_t hash) const { return begin <= hash && hash < end; }
+  bool contains(const HashRange& other) const { return begin <= other.begin && other.end <= end; }
   friend bool operator==(const HashRange&, const HashRange&) = default;
 };
 
@@ -47,6 +50,17 @@ inline std::string_view RowUserKey(std::string_view store_key) { return store_ke
 inline HashRange TabletRange(uint32_t ordinal, uint32_t tablets) {
   return {static_cast<uint32_t>(uint64_t{kHashSpace} * ordinal / tablets),
           static_cast<uint32_t>(uint64_t{kHashSpace} * (ordinal + 1) / tablets)};
+}
+
+// A split makes two children of a tablet, the lower and the upper half. Their ranges and ids follow from the parent's,
+// so that every attempt and every node arrives at the same.
+inline std::array<HashRange, 2> ChildRanges(const HashRange& parent) {
+  const uint32_t middle = (parent.begin + parent.end) / 2;
+  return {{{parent.begin, middle}, {middle, parent.end}}};
+}
+
+inline TabletId ChildId(TabletId parent, size_t half) {
+  return {Mix({parent.hi, parent.lo, half, 1}), Mix({parent.hi, parent.lo, half, 2})};
 }
 
 }  // namespace sut

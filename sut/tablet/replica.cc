@@ -19,18 +19,6 @@ namespace {
 
 constexpr size_t kReadsWaitingMax = 4096;
 
-raft::Config FoundingConfig(const proto::ReplicaRecord& record) {
-  raft::Config config;
-  for (const auto& member : record.members()) {
-    config.voters.push_back(ReplicaId{member.replica()});
-    config.addresses.push_back({ReplicaId{member.replica()}, NodeId{member.node()}});
-  }
-  std::sort(config.voters.begin(), config.voters.end());
-  std::sort(config.addresses.begin(), config.addresses.end(),
-            [](const raft::Address& a, const raft::Address& b) { return a.replica < b.replica; });
-  return config;
-}
-
 raft::Options RaftOptionsOf(const ReplicaState& state) {
   const NodeOptions& options = state.options();
   raft::Options raft_options;
@@ -156,7 +144,7 @@ absl::Status Replica::Recover(Founded founded) {
   if (state_.raft->TermAt(state_.applied.index) != state_.applied.term) {
     return absl::DataLossError("the row store's applied op id is not in the Raft log");
   }
-  state_.context.seams->observer->OnRecovered(state_.tablet, state_.replica, state_.applied);
+  state_.context.seams->observer->OnRecovered(state_.tablet, state_.replica, state_.observed());
   return absl::OkStatus();
 }
 
@@ -179,10 +167,22 @@ absl::Status Replica::SwapStore(std::shared_ptr<TabletStore> store, const proto:
   return absl::OkStatus();
 }
 
-bool Replica::idle() const {
-  return state_.to_apply.empty() && barrier_.is_idle() && !maintenance_.is_running() && preparations_.is_empty() &&
-         !maintenance_.is_truncation_due() && !state_.old_generations && !install_source_.busy() &&
-         !install_receiver_.busy() && state_.applied.index == state_.raft->status().commit;
+std::string_view Replica::busy_with() const {
+  if (install_receiver_.busy()) return "an install that it receives";
+  if (install_source_.busy()) return "an install that it sends";
+  if (barrier_.is_held_up()) return "an entry that has failed and is tried again";
+  if (!barrier_.is_idle()) return "a snapshot operation";
+  if (!state_.to_apply.empty() || state_.applied.index != state_.raft->status().commit) return "committed entries";
+  if (!preparations_.is_empty()) return "the directory of a snapshot that is cut and not created";
+  if (state_.old_generations) return "the removal of old generations of its store";
+  if (maintenance_.is_running()) return "the maintenance of its store";
+  if (maintenance_.is_truncation_due()) return "the truncation of its log";
+  return "";
+}
+
+std::optional<Inheritance> Replica::inheritance() const {
+  if (!state_.markers.sealed() || barrier_.is_running() || state_.retiring) return std::nullopt;
+  return Inheritance{*state_.markers.sealed(), state_.store, state_.layout, state_.markers.live_snapshots()};
 }
 
 std::shared_ptr<TabletStore> Replica::Retire(bool tablet_lives_on) {

@@ -25,7 +25,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -46,6 +48,7 @@
 #include "sut/tablet/replica_state.h"
 #include "sut/tablet/snapshot_barriers.h"
 #include "sut/tablet/snapshot_preparations.h"
+#include "sut/tablet/split_child.h"
 #include "sut/tablet/state_machine.h"
 #include "sut/tablet/store_maintenance.h"
 #include "sut/tablet/tablet_requests.h"
@@ -91,6 +94,7 @@ class Replica final : public ReplicatedGroup, private ReplicaHost {
   // --- ReplicatedGroup
   bool is_leader() const override { return state_.is_leader(); }
   Term term() const override { return state_.term(); }
+  bool is_new_leader() const override { return is_leader() && state_.applied.term != term(); }
   void Propose(proto::Command command, ReplyCallback done) override;
   void ReadBarrier(ReplyCallback done) override;
 
@@ -116,7 +120,16 @@ class Replica final : public ReplicatedGroup, private ReplicaHost {
   // A flush or a compaction is wanted, or under way.
   bool maintaining() const { return maintenance_.is_pending(); }
   // Nothing is waiting to be applied, written, flushed, shipped or removed from the log.
-  bool idle() const;
+  bool idle() const { return busy_with().empty(); }
+  // Returns what keeps it from being idle, in words that follow "is busy with".
+  std::string_view busy_with() const;
+
+  // --- Splits.
+
+  // Returns whether it leads a tablet that has grown so large that it is to be split.
+  bool is_oversized() const { return maintenance_.is_oversized(); }
+  // Returns what its children are made from. There is nothing until it is sealed, nor while its directories change.
+  std::optional<Inheritance> inheritance() const;
 
  private:
   Replica(const ReplicaContext& context, proto::ReplicaRecord record, StateMachine* machine);
@@ -141,6 +154,7 @@ class Replica final : public ReplicatedGroup, private ReplicaHost {
   proto::Reply ApplyCommand(const proto::Command& command, const raft::Entry& entry, StoreBatch* batch,
                             absl::Status* status);
   proto::Reply ApplyClose(OpId op, StoreBatch* batch);
+  proto::Reply ApplySeal(OpId op, StoreBatch* batch);
 
   // --- ReplicaHost
   void Pump() override;

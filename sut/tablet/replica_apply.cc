@@ -45,6 +45,10 @@ bool Replica::ApplyOne(const raft::Entry& entry) {
     Fatal("a committed entry is no command");
     return false;
   }
+  if (state_.markers.sealed() && !command.has_seal()) {
+    CommitEntry(entry, &command, {}, TabletRequests::TabletSplit());
+    return true;
+  }
   if (command.has_snapshot() && snapshots_.Start(entry, command)) return !barrier_.is_running();
   StoreBatch batch;
   absl::Status status;
@@ -56,6 +60,7 @@ bool Replica::ApplyOne(const raft::Entry& entry) {
   if (snapshots_.IsLostInSwap(entry.op.index)) batch = StoreBatch();
   CommitEntry(entry, &command, std::move(batch), std::move(reply));
   if (command.has_close()) state_.Hit(Probe::kTabletClosed);
+  if (command.has_seal()) state_.Hit(Probe::kSplitSealed);
   return true;
 }
 
@@ -68,6 +73,7 @@ proto::Reply Replica::ApplyCommand(const proto::Command& command, const raft::En
     return state_.sessions.Close(*client, batch);
   }
   if (command.has_close()) return ApplyClose(entry.op, batch);
+  if (command.has_seal()) return ApplySeal(entry.op, batch);
   const bool remembered = command.has_request();
   if (remembered) {
     if (auto known = state_.sessions.Lookup(command.request())) return *std::move(known);
@@ -107,6 +113,11 @@ proto::Reply Replica::ApplyClose(OpId op, StoreBatch* batch) {
   return reply;
 }
 
+proto::Reply Replica::ApplySeal(OpId op, StoreBatch* batch) {
+  if (!state_.markers.sealed()) state_.markers.PutSealed(op, batch);
+  return {};
+}
+
 void Replica::CommitEntry(const raft::Entry& entry, const proto::Command* command, StoreBatch batch,
                           proto::Reply reply) {
   if (absl::Status status = state_.store->Commit(std::move(batch), entry.op); !status.ok()) {
@@ -119,7 +130,8 @@ void Replica::CommitEntry(const raft::Entry& entry, const proto::Command* comman
 
 void Replica::FinishEntry(const raft::Entry& entry, const proto::Command* command, proto::Reply reply) {
   state_.applied = entry.op;
-  state_.context.seams->observer->OnApplied(Observed(state_, entry, command));
+  state_.applied_bytes += entry.data.size();
+  if (state_.observed() == entry.op) state_.context.seams->observer->OnApplied(Observed(state_, entry, command));
   const OpId op = entry.op;
   if (!state_.to_apply.empty() && state_.to_apply.front().op.index == op.index) state_.to_apply.pop_front();
   state_.raft->Applied(op.index);

@@ -1,5 +1,6 @@
 #include "sut/tablet/replica_state.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sut/base/check.h"
@@ -28,6 +29,18 @@ absl::Status CheckRecord(const proto::ReplicaRecord& record) {
     if (!IdFromBytes<SnapshotId>(id).ok()) return absl::DataLossError("a journal record names no valid snapshot");
   }
   return absl::OkStatus();
+}
+
+raft::Config FoundingConfig(const proto::ReplicaRecord& record) {
+  raft::Config config;
+  for (const auto& member : record.members()) {
+    config.voters.push_back(ReplicaId{member.replica()});
+    config.addresses.push_back({ReplicaId{member.replica()}, NodeId{member.node()}});
+  }
+  std::sort(config.voters.begin(), config.voters.end());
+  std::sort(config.addresses.begin(), config.addresses.end(),
+            [](const raft::Address& a, const raft::Address& b) { return a.replica < b.replica; });
+  return config;
 }
 
 ReplicaLayout LayoutOf(const ReplicaContext& context, const proto::ReplicaRecord& record) {

@@ -69,7 +69,8 @@ struct ReplicaState {
   SessionTable sessions;
   Markers markers;
   PastRowsLog past_rows;
-  OpId applied;  // the last entry that was applied, and what reads see
+  OpId applied;                // the last entry that was applied, and what reads see
+  uint64_t applied_bytes = 0;  // This counts the entries that were applied since the replica was opened.
   // Entries that are committed and not applied yet; no more than the log holds in memory anyway. Invariant:
   // consecutive; an entry that does not follow `applied` is contained in it.
   std::deque<raft::Entry> to_apply;
@@ -84,11 +85,16 @@ struct ReplicaState {
   int64_t NowUs() const { return context.seams->clock->NowUs(); }
   void Hit(Probe probe) const { context.seams->probes->Hit(probe, tablet); }
   bool is_leader() const { return raft->is_leader(); }
+  // For observers, the log of a tablet ends with its split. The logs of its children go on from there.
+  OpId observed() const { return markers.sealed().value_or(applied); }
   Term term() const { return raft->status().term; }
 };
 
 // Returns an error if the record names no valid replica.
 absl::Status CheckRecord(const proto::ReplicaRecord& record);
+// Returns the group that the members in the record found together.
+raft::Config FoundingConfig(const proto::ReplicaRecord& record);
+
 // Returns where the replica's files are. REQUIRES: CheckRecord accepts the record.
 ReplicaLayout LayoutOf(const ReplicaContext& context, const proto::ReplicaRecord& record);
 

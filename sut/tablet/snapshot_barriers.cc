@@ -13,6 +13,7 @@
 #include "sut/storage/checkpoint.h"
 #include "sut/storage/past_rows.h"
 #include "sut/storage/placed.h"
+#include "sut/storage/row_bounds.h"
 
 namespace sut {
 namespace {
@@ -387,6 +388,7 @@ void SnapshotBarriers::Restore(const raft::Entry& entry, const proto::Command& c
   const TabletStore::OpenOptions open = StoreOptions(state_.options());
   auto staged = std::make_shared<std::shared_ptr<TabletStore>>();
   auto moment = std::make_shared<PastMoment>();
+  auto bounds = std::make_shared<RowBounds>(RowBounds::Of({}));
   if (command.snapshot().time() != 0) moment->time = HybridTime{command.snapshot().time()};
   if (bugs.has(Bug::kMomentInSeconds)) moment->time.value -= moment->time.value % kHybridSecond;
   const auto hit_after = [this](Probe probe, absl::Status status) {
@@ -401,6 +403,7 @@ void SnapshotBarriers::Restore(const raft::Entry& entry, const proto::Command& c
     const auto verified = VerifySnapshot(storage, snapshot);
     if (checks && !verified.ok()) return verified.status();
     if (verified.ok() && verified->has_cut()) moment->cut = Index{verified->cut().index()};
+    if (verified.ok() && !bugs.has(Bug::kRestoreIgnoresBounds)) *bounds = RowBounds::Of(*verified);
     return hit_after(Probe::kRestoreStaged, StageGeneration(storage, snapshot, generation));
   });
   steps.push_back([=, this, live = state_.store]() -> absl::Status {
@@ -411,6 +414,7 @@ void SnapshotBarriers::Restore(const raft::Entry& entry, const proto::Command& c
     StoreBatch extra = mark;
     const PastMoment restored = bugs.has(Bug::kLaterRowsRestored) ? PastMoment() : *moment;
     if (absl::Status status = TakeRowsBack(**staged, restored, &extra); !status.ok()) return status;
+    if (absl::Status status = bounds->RemoveOtherRows(**staged, &extra); !status.ok()) return status;
     return hit_after(Probe::kRestoreCarriedOver, CarryOver(*live, **staged, extra, entry.op, bugs));
   });
   steps.push_back([=, log_store = state_.context.log_store] {

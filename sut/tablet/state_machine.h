@@ -43,6 +43,8 @@ class ReplicatedGroup {
   virtual ~ReplicatedGroup() = default;
   virtual bool is_leader() const = 0;
   virtual Term term() const = 0;
+  // Returns whether it has just been elected, and may not have applied everything that earlier leaders committed.
+  virtual bool is_new_leader() const = 0;
   // Proposes a command; the reply is that of its apply, or NOT_LEADER / UNAVAILABLE (nothing was appended), or
   // INDETERMINATE.
   virtual void Propose(proto::Command command, std::function<void(proto::Reply)> done) = 0;

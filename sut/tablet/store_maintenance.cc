@@ -36,6 +36,7 @@ void StoreMaintenance::StartDue() {
     return Flush(identity());
   }
   if (is_truncation_due()) CompactLog();
+  if (IsMeasureDue()) return Measure(identity());
   if (!compaction_wanted_ && !state_.old_generations) return;
   if (state_.NowUs() < pause_until_us_) return;
   if (std::exchange(compaction_wanted_, false)) return Compact(identity());
@@ -120,6 +121,38 @@ void StoreMaintenance::RemoveOldGenerations() {
         return RemoveAllGenerationsBut(storage, directory, live);
       },
       [this](absl::Status status) { state_.old_generations = state_.old_generations || !status.ok(); });
+}
+
+bool StoreMaintenance::MaySplit() const {
+  return state_.options().split_after_bytes > 0 && state_.is_leader() && state_.tablet != kMasterTablet &&
+         !state_.markers.sealed() && !state_.markers.closed() &&
+         state_.record.hash_end() - state_.record.hash_begin() >= 2 * state_.options().split_hashes_min;
+}
+
+bool StoreMaintenance::is_oversized() const { return MaySplit() && size_.bytes >= state_.options().split_after_bytes; }
+
+bool StoreMaintenance::IsMeasureDue() const {
+  if (!MaySplit() || state_.NowUs() < pause_until_us_) return false;
+  if (size_.generation != state_.record.generation()) return true;
+  // The rows grow by no more than what is applied. A tablet near its limit is not read again for every entry.
+  const uint64_t limit = state_.options().split_after_bytes;
+  const uint64_t growth = state_.applied_bytes - size_.applied_bytes;
+  return size_.bytes + growth >= limit && growth > limit / 4;
+}
+
+// The rows themselves are counted. Table files also hold older versions of them, and those of a sibling.
+void StoreMaintenance::Measure(LogicalIdentity identity) {
+  const auto size = std::make_shared<Size>(Size{0, state_.record.generation(), state_.applied_bytes});
+  const Step count = [store = state_.store, size, limit = state_.options().split_after_bytes] {
+    const auto [begin, end] = KeySpaceRange(KeySpace::kRow);
+    return store->Pin()->Scan(begin, end, [&](std::string_view key, std::string_view value) {
+      size->bytes += key.size() + value.size();
+      return size->bytes < limit;
+    });
+  };
+  Run(identity, count, [this, size](const absl::Status& status) {
+    if (status.ok()) size_ = *size;
+  });
 }
 
 }  // namespace sut

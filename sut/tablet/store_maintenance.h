@@ -37,6 +37,8 @@ class StoreMaintenance {
   bool is_truncation_due() const;
   // A flush or a compaction is wanted, or under way.
   bool is_pending() const { return running_ || flush_wanted_ || compaction_wanted_; }
+  // Returns whether the rows had reached NodeOptions::split_after_bytes when this leader measured them last.
+  bool is_oversized() const;
 
  private:
   void Run(LogicalIdentity identity, Step step, std::function<void(absl::Status)> finish);
@@ -46,6 +48,16 @@ class StoreMaintenance {
   Index LastUnneeded() const;
   void CompactLog();
   void RemoveOldGenerations();
+  bool MaySplit() const;
+  bool IsMeasureDue() const;
+  void Measure(LogicalIdentity identity);
+
+  // The size of the rows, and the state of the replica in which it was measured.
+  struct Size {
+    uint64_t bytes = 0;
+    uint64_t generation = 0;
+    uint64_t applied_bytes = 0;
+  };
 
   ReplicaState& state_;
   ReplicaHost& host_;
@@ -57,6 +69,7 @@ class StoreMaintenance {
   int64_t pause_until_us_ = 0;  // after a failure that only costs room
   bool was_needed_ = false;     // something beyond the row store needed the log when it was compacted last
   Index compacted_at_;          // up to where the store was flushed when the log was compacted last
+  Size size_;
 };
 
 }  // namespace sut

@@ -50,6 +50,8 @@ proto::Reply TabletRequests::NotLeader() const {
 
 proto::Reply TabletRequests::TabletGone() { return Refuse(proto::TABLET_GONE, "the table was dropped"); }
 
+proto::Reply TabletRequests::TabletSplit() { return Refuse(proto::TABLET_SPLIT, "the tablet was split"); }
+
 proto::Reply TabletRequests::Gone() const {
   const bool moved = state_.retiring && lives_on_ && !state_.markers.closed();
   return moved ? Refuse(proto::NOT_HOSTED, "the replica was removed from here") : TabletGone();
@@ -64,6 +66,8 @@ void TabletRequests::Tick() {
 void TabletRequests::Handle(const proto::Request& request, ReplyCallback reply) {
   const bool for_rows = request.has_write() || request.has_get() || request.has_scan();
   if (state_.retiring || ((for_rows || request.has_pin_tablet()) && RefusesRows())) return reply(Gone());
+  const bool changes = request.has_write() || request.has_fence() || request.has_snapshot() || request.has_cut_tablet();
+  if (changes && state_.markers.sealed()) return reply(TabletSplit());
   if (for_rows) reply = hold_.Guard(scan_hold_.Guard(std::move(reply)));
   if (parts_.rows == nullptr && NeedsRows(request)) {
     return reply(Refuse(proto::BAD_REQUEST, "the group holds no rows"));
@@ -85,6 +89,8 @@ void TabletRequests::Handle(const proto::Request& request, ReplyCallback reply) 
       return Maintain(request.maintenance(), std::move(reply));
     case proto::Request::kCloseTablet:
       return Close(std::move(reply));
+    case proto::Request::kSealTablet:
+      return Seal(std::move(reply));
     case proto::Request::kChangeGroup: {
       const proto::ChangeGroup& change = request.change_group();
       if (change.replica() == 0 || change.node() == 0 || change.version() == 0) {
@@ -103,6 +109,13 @@ void TabletRequests::Handle(const proto::Request& request, ReplyCallback reply) 
 }
 
 // --- Rows ------------------------------------------------------------------------------------------------------------
+
+void TabletRequests::ReadBarrier(ReplyCallback done) {
+  parts_.group->ReadBarrier([this, done = std::move(done)](proto::Reply barrier) {
+    const bool is_over = state_.markers.sealed() && !state_.options().bugs.has(Bug::kSplitParentServesReads);
+    done(is_over ? TabletSplit() : std::move(barrier));
+  });
+}
 
 void TabletRequests::Write(const proto::Request& request, ReplyCallback reply) {
   if (absl::Status status = parts_.rows->Validate(request.write()); !status.ok()) {
@@ -126,17 +139,16 @@ void TabletRequests::Get(const proto::Request& request, ReplyCallback reply) {
   if (!parts_.rows->range().contains(PartitionHash(request.get().key()))) {
     return reply(Refuse(proto::BAD_REQUEST, "no key of this tablet"));
   }
-  parts_.group->ReadBarrier(
-      [this, key = RowStoreKey(request.get().key()), reply = std::move(reply)](proto::Reply barrier) {
-        if (barrier.code() != proto::OK) return reply(std::move(barrier));
-        if (RefusesRows()) return reply(Gone());
-        auto value = state_.store->Get(key);
-        if (!value.ok()) return reply(ReadFailed(value.status()));
-        proto::Reply::GetResult* result = barrier.mutable_get();
-        result->set_found(value->has_value());
-        if (value->has_value()) result->set_value(**value);
-        reply(std::move(barrier));
-      });
+  ReadBarrier([this, key = RowStoreKey(request.get().key()), reply = std::move(reply)](proto::Reply barrier) {
+    if (barrier.code() != proto::OK) return reply(std::move(barrier));
+    if (RefusesRows()) return reply(Gone());
+    auto value = state_.store->Get(key);
+    if (!value.ok()) return reply(ReadFailed(value.status()));
+    proto::Reply::GetResult* result = barrier.mutable_get();
+    result->set_found(value->has_value());
+    if (value->has_value()) result->set_value(**value);
+    reply(std::move(barrier));
+  });
 }
 
 void TabletRequests::Scan(const proto::Scan& scan, ReplyCallback reply) {
@@ -148,7 +160,7 @@ void TabletRequests::Scan(const proto::Scan& scan, ReplyCallback reply) {
     auto page = scans_.Page(scan.pin(), scan);
     return reply(page.ok() ? *std::move(page) : ReadFailed(page.status()));
   }
-  parts_.group->ReadBarrier([this, prefix, reply = std::move(reply)](proto::Reply barrier) {
+  ReadBarrier([this, prefix, reply = std::move(reply)](proto::Reply barrier) {
     if (barrier.code() != proto::OK) return reply(std::move(barrier));
     if (RefusesRows()) return reply(Gone());
     auto page = scans_.Open(prefix);
@@ -163,13 +175,13 @@ void TabletRequests::Pin(const proto::PinTablet& pin, ReplyCallback reply) {
   const bool holds = !state_.options().bugs.has(Bug::kRepliesDuringTableScan);
   switch (pin.step()) {
     case proto::PinTablet::ASK:
-      return parts_.group->ReadBarrier(std::move(reply));
+      return ReadBarrier(std::move(reply));
     case proto::PinTablet::PIN: {
       if (scans_.is_full()) return reply(Refuse(proto::UNAVAILABLE, "too many scans are open"));
       const auto hold_us = static_cast<int64_t>(std::min<uint64_t>(pin.hold_us(), kHoldUsMax));
       const uint64_t hold = ++scan_holds_;
       if (holds) scan_hold_.Begin(hold, state_.term(), state_.NowUs() + hold_us);
-      return parts_.group->ReadBarrier([this, hold, reply = std::move(reply)](const proto::Reply& barrier) {
+      return ReadBarrier([this, hold, reply = std::move(reply)](const proto::Reply& barrier) {
         proto::Reply pinned = barrier.code() != proto::OK ? barrier : RefusesRows() ? Gone() : scans_.Pin(hold);
         if (pinned.code() == proto::OK) {
           *pinned.mutable_op() = barrier.op();
@@ -185,7 +197,7 @@ void TabletRequests::Pin(const proto::PinTablet& pin, ReplyCallback reply) {
         scans_.Forget(pin.pin());
         return reply(Refuse(proto::SCAN_EXPIRED, "the tablet has answered clients since it was pinned"));
       }
-      return parts_.group->ReadBarrier(std::move(reply));
+      return ReadBarrier(std::move(reply));
     }
     default:
       return reply(Refuse(proto::BAD_REQUEST, "unknown step of a scan"));
@@ -248,7 +260,7 @@ void TabletRequests::Cut(const proto::CutTablet& cut, ReplyCallback reply) {
   const BugSet bugs = state_.options().bugs;
   switch (cut.step()) {
     case proto::CutTablet::ASK:
-      return parts_.group->ReadBarrier(std::move(reply));
+      return ReadBarrier(std::move(reply));
     case proto::CutTablet::CUT: {
       // Then the cut may have been committed in an earlier term, and clients were answered since.
       if (state_.applied.term != state_.term()) {
@@ -266,7 +278,7 @@ void TabletRequests::Cut(const proto::CutTablet& cut, ReplyCallback reply) {
       if (!has_held && !bugs.has(Bug::kRepliesBetweenCuts)) {
         return reply(Refuse(proto::CUT_LOST, "the tablet has answered clients since the cut"));
       }
-      return parts_.group->ReadBarrier(std::move(reply));
+      return ReadBarrier(std::move(reply));
     }
     default:
       return reply(Refuse(proto::BAD_REQUEST, "unknown step of a cut"));
@@ -303,6 +315,13 @@ void TabletRequests::Close(ReplyCallback reply) {
   }
   proto::Command command;
   command.mutable_close();
+  parts_.group->Propose(std::move(command), std::move(reply));
+}
+
+void TabletRequests::Seal(ReplyCallback reply) {
+  if (state_.markers.sealed()) return reply(Refuse(proto::OK, ""));
+  proto::Command command;
+  command.mutable_seal();
   parts_.group->Propose(std::move(command), std::move(reply));
 }
 

@@ -60,11 +60,14 @@ class TabletRequests {
   proto::Reply NotLeader() const;
   proto::Reply Gone() const;
   static proto::Reply TabletGone();
+  static proto::Reply TabletSplit();
   void set_lives_on(bool lives_on) { lives_on_ = lives_on; }
 
  private:
   // Returns whether a request for rows is to be refused since the tablet was closed, or is going to be removed.
   bool RefusesRows() const { return state_.markers.closed().has_value() || state_.retiring; }
+  // Waits until the rows can be read, or refuses. Once the tablet is sealed, its children may have newer rows.
+  void ReadBarrier(ReplyCallback done);
   void Write(const proto::Request& request, ReplyCallback reply);
   void Get(const proto::Request& request, ReplyCallback reply);
   void Scan(const proto::Scan& scan, ReplyCallback reply);
@@ -76,6 +79,7 @@ class TabletRequests {
   void Cut(const proto::CutTablet& cut, ReplyCallback reply);
   void InspectSnapshot(const proto::Request& request, ReplyCallback reply);
   void Close(ReplyCallback reply);
+  void Seal(ReplyCallback reply);
   void Maintain(const proto::Maintenance& maintenance, ReplyCallback reply);
   // Refuses the request over a read of the store that has failed.
   proto::Reply ReadFailed(const absl::Status& status);

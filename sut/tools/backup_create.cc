@@ -118,10 +118,8 @@ class Backup {
         std::remove_if(all.begin(), all.end(), [this](const auto& table) { return FindTable(table.id()) == nullptr; }),
         all.end());
     for (proto::SnapshotExport::Table& table : all) {
-      for (int k = 0; k < table.tablets_size(); ++k) {
-        const proto::TableInfo& source = *FindTable(table.id());
-        const absl::Status status = CopyTablet(source, source.tablets(k), table.mutable_tablets(k));
-        if (!status.ok()) return status;
+      for (proto::SnapshotExport::Tablet& tablet : *table.mutable_tablets()) {
+        if (absl::Status status = CopyTablet(table.id(), &tablet); !status.ok()) return status;
       }
     }
     return WriteExportFile(BackupMetaFile(directory_), *exported);
@@ -133,18 +131,21 @@ class Backup {
   }
 
   // From the leader's disk; from another replica's if that fails, which may be behind or damaged.
-  absl::Status CopyTablet(const proto::TableInfo& table, const proto::TabletInfo& tablet,
-                          proto::SnapshotExport::Tablet* exported) {
+  absl::Status CopyTablet(const std::string& table, proto::SnapshotExport::Tablet* exported) {
+    const proto::SnapshotExport::Tablet& tablet = *exported;
     const auto view = world_.client->View(kRequestTimeoutUs);
     if (!view.ok()) return view.status();
     const auto leader = view->Leader(tablet.id());
     std::vector<NodeId> nodes;
-    for (const auto& replica : tablet.replicas()) nodes.push_back(NodeId{replica.node()});
+    // Tablets may have moved or split since the backup began, so every disk is looked at.
+    for (const auto& [node, address] : world_.client->addresses()) nodes.push_back(node);
     std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) { return node == leader; });
-    absl::Status status = absl::InternalError("a tablet without replicas");
+    absl::Status status = absl::NotFoundError(absl::StrCat(
+        "No node has tablet ", Hex(*IdFromBytes<TabletId>(tablet.id())), "; if it was split meanwhile, try again"));
     for (const NodeId node : nodes) {
-      const ReplicaLayout layout(NodeLayout(world_.data_dir, node), *IdFromBytes<TableId>(table.id()),
+      const ReplicaLayout layout(NodeLayout(world_.data_dir, node), *IdFromBytes<TableId>(table),
                                  *IdFromBytes<TabletId>(tablet.id()));
+      if (std::error_code error; !std::filesystem::exists(layout.live(), error)) continue;
       const auto copied = CopyVerified({layout.snapshot(snapshot_),
                                         BackupTabletDirectory(directory_, tablet.id()),
                                         {exported->source(), tablet.hash_begin(), tablet.hash_end()}});

@@ -134,6 +134,25 @@ absl::Status ListSchedules(RemoteClient& client, const AdminArguments& arguments
   return absl::OkStatus();
 }
 
+absl::Status EditSchedule(RemoteClient& client, const AdminArguments& arguments, std::ostream& out) {
+  const auto id = ParseScheduleId(arguments[0]);
+  if (!id.ok()) return id.status();
+  proto::CatalogueCommand change;
+  proto::CatalogueCommand::EditSchedule* edit = change.mutable_edit_schedule();
+  edit->set_id(Bytes(*id));
+  for (size_t i = 1; i < arguments.size(); i += 2) {
+    const std::string& name = arguments[i];
+    if (name != "interval" && name != "retention") return WrongArguments("Neither interval nor retention: " + name);
+    if (i + 1 == arguments.size()) return WrongArguments("No duration follows " + name);
+    const auto duration_us = Argument(ParseDurationText(arguments[i + 1]));
+    if (!duration_us.ok()) return duration_us.status();
+    if (*duration_us == 0) return WrongArguments(absl::StrCat("The ", name, " can't be 0"));
+    name == "interval" ? edit->set_interval_us(*duration_us) : edit->set_retention_us(*duration_us);
+  }
+  if (absl::Status status = client.Change(change, kAdminTimeoutUs); !status.ok()) return status;
+  return ListSchedules(client, {Hex(*id)}, out);
+}
+
 absl::Status DeleteSchedule(RemoteClient& client, const AdminArguments& arguments, std::ostream& out) {
   const auto id = ParseScheduleId(arguments[0]);
   if (!id.ok()) return id.status();
@@ -184,6 +203,8 @@ std::vector<AdminCommand> ScheduleCommands() {
        3 + kTablesMax, CreateSchedule},
       {"list_snapshot_schedules", "[<schedule_id>]", "list schedules and their snapshots, with times in UTC", 0, 1,
        ListSchedules},
+      {"edit_snapshot_schedule", "<schedule_id> (interval <duration> | retention <duration>)...",
+       "change how often a schedule makes snapshots, or how long it keeps them", 3, 5, EditSchedule},
       {"delete_snapshot_schedule", "<schedule_id>", "delete a schedule and its snapshots", 1, 1, DeleteSchedule},
       {"restore_snapshot_schedule", "<schedule_id> (<time> | minus <duration>)",
        "start to restore the tables as they were then; the time is in UTC, such as '2026-12-21 19:50:59.123456'", 2, 3,

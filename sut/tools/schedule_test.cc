@@ -1,5 +1,6 @@
 // Snapshot schedules as an operator uses them: a deletion is undone on three real servers, and so is the undoing.
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <thread>
@@ -97,6 +98,44 @@ TEST_F(ScheduleCommandsTest, ADeletionIsUndoneAndTheUndoingToo) {
   EXPECT_EQ(Admin({"delete_snapshot_schedule", schedule}).code, 0);
   EXPECT_THAT(AwaitOutput({"list_snapshots"}, "No snapshots"), HasSubstr("No snapshots"));
   EXPECT_EQ(Cql("DROP TABLE shop.orders;").code, 0);
+}
+
+TEST_F(ScheduleCommandsTest, MomentsAndBackupsFromBeforeASplitComeBack) {
+  CreateThreeNodes();
+  std::string fill = "CREATE KEYSPACE shop; CREATE TABLE shop.orders(id INT PRIMARY KEY) WITH tablets = 1;";
+  for (int id = 0; id < 20; ++id) absl::StrAppend(&fill, "INSERT INTO shop.orders(id) VALUES (", id, ");");
+  ASSERT_EQ(Cql(fill).code, 0);
+  const auto backup = [this](std::vector<std::string> arguments) {
+    arguments.insert(arguments.begin(), {SUT_BACKUP_BINARY, "--data-dir", data_dir_});
+    const ProgramEnd end = RunProgram(arguments);
+    EXPECT_EQ(end.code, 0) << end.errors;
+  };
+  const auto rows = [this](const char* table) { return Cql(absl::StrCat("SELECT * FROM shop.", table, ";")).output; };
+  backup({"create", "shop", "orders", "--to", directory_.path() + "/whole"});
+  const std::string schedule =
+      nlohmann::json::parse(Admin({"create_snapshot_schedule", "10", "60", "shop"}).output)["schedule_id"];
+  AwaitOutput({"list_snapshot_schedules"}, "snapshot_time");
+  EXPECT_THAT(Admin({"edit_snapshot_schedule", schedule, "retention", "2h"}).output, HasSubstr("120 min"));
+  EXPECT_THAT(Admin({"edit_snapshot_schedule", schedule, "interval", "3h"}).errors, HasSubstr("have to be kept"));
+  Cql("DELETE FROM shop.orders WHERE id = 1;");
+  const std::string moment = Moment();
+  const std::string then = rows("orders");
+  Cql("DELETE FROM shop.orders WHERE id = 2;");
+
+  const std::string listed = Admin({"list_tablets", "shop", "orders"}).output;
+  const std::string parent = listed.substr(listed.find('\n') + 1, 32);
+  ASSERT_THAT(Admin({"split_tablet", parent}).output, HasSubstr("was split into"));
+  EXPECT_THAT(Admin({"split_tablet", parent}).errors, HasSubstr("was split already"));
+  EXPECT_EQ(std::ranges::count(Admin({"list_tablets", "shop", "orders"}).output, '\n'), 3);
+  EXPECT_THAT(rows("orders"), HasSubstr("(18 rows)"));
+
+  RestoreTo(schedule, moment);
+  EXPECT_EQ(rows("orders"), then);
+  backup({"create", "shop", "orders", "--to", directory_.path() + "/halves", "--at", moment});
+  backup({"restore", directory_.path() + "/halves", "--as", "shop.then"});
+  EXPECT_EQ(rows("then"), then);
+  backup({"restore", directory_.path() + "/whole", "--as", "shop.orders"});
+  EXPECT_THAT(rows("orders"), HasSubstr("(20 rows)"));
 }
 
 }  // namespace

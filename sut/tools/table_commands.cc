@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "sut/server/cluster_view.h"
 #include "sut/server/partition_text.h"
 #include "sut/server/reply_status.h"
+#include "sut/tablet/partition.h"
 #include "sut/tools/admin_commands.h"
 #include "sut/tools/limits.h"
 
@@ -208,6 +210,30 @@ absl::Status ChangeConfig(RemoteClient& client, const AdminArguments& arguments,
   return absl::DeadlineExceededError(absl::StrCat("The change of tablet ", Hex(*tablet), " is still under way"));
 }
 
+// Returns when both children have a leader.
+absl::Status Split(RemoteClient& client, const AdminArguments& arguments, std::ostream& out) {
+  const auto tablet = IdFromHex<TabletId>(arguments[0]);
+  if (!tablet.ok()) return WrongArguments(absl::StrCat("Not a tablet id: ", arguments[0]));
+  proto::CatalogueCommand command;
+  command.mutable_split_tablet()->set_tablet(Bytes(*tablet));
+  if (absl::Status asked = client.Change(std::move(command), kAdminTimeoutUs); !asked.ok()) return asked;
+  const TabletId lower = ChildId(*tablet, 0);
+  const TabletId upper = ChildId(*tablet, 1);
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::microseconds(kChangeTimeoutUs);
+  std::set<TabletId> without_leader = {lower, upper};
+  while (std::chrono::steady_clock::now() < give_up) {
+    const auto view = client.View(kAdminTimeoutUs);
+    if (!view.ok()) return view.status();
+    std::erase_if(without_leader, [&view](TabletId child) { return view->Leader(Bytes(child)).has_value(); });
+    if (without_leader.empty()) {
+      out << "Tablet " << Hex(*tablet) << " was split into " << Hex(lower) << " and " << Hex(upper) << "\n";
+      return absl::OkStatus();
+    }
+    std::this_thread::sleep_for(kPollInterval);
+  }
+  return absl::DeadlineExceededError(absl::StrCat("The split of tablet ", Hex(*tablet), " is still under way"));
+}
+
 }  // namespace
 
 std::vector<AdminCommand> TableCommands() {
@@ -220,6 +246,7 @@ std::vector<AdminCommand> TableCommands() {
        StepDown},
       {"change_config", "<tablet_id> ADD_SERVER|REMOVE_SERVER <address>",
        "add a replica of the tablet on a node, or remove the one there", 3, 3, ChangeConfig},
+      {"split_tablet", "<tablet_id>", "split a tablet into two, each with half of its hashes", 1, 1, Split},
   };
 }
 
