@@ -40,7 +40,7 @@ target_compile_definitions(holdfast_scenarios PUBLIC
 # --- Properties by theme, regressions and planted bugs: one program, each test by itself in ctest
 
 add_executable(scenario_test mixed_test.cc snapshots_test.cc restores_test.cc network_test.cc determinism_test.cc
-  history_test.cc schedule_test.cc
+  history_test.cc schedule_test.cc split_test.cc
   regressions_test.cc bugs_test.cc)
 holdfast_optimize_for_build(scenario_test)
 target_link_libraries(scenario_test PRIVATE holdfast_scenarios GTest::gmock GTest::gtest_main)
@@ -104,7 +104,7 @@ endfunction()
 # One job each: ctest -j spreads the tests.
 add_command_test(campaign_fixed_seed scenario 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
 add_command_test(campaign_self_check scenario 900 run --plans=${self_check_plans} --seed=20262 --self-check=1 --jobs=1)
-foreach(plan create restore restore-earlier drop install drop-table import recovery restore-twice)
+foreach(plan create restore restore-earlier drop install drop-table import recovery restore-twice split)
   add_command_test(enumerate_${plan} scenario 900
     enumerate ${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.textproto ${some_points} --jobs=1)
 endforeach()
@@ -128,7 +128,7 @@ set_tests_properties(real_defects PROPERTIES LABELS nightly TIMEOUT 3600 PROCESS
 
 # Real processes: they wait most of the time, so several plans share a processor.
 add_command_test(process_ten_plans scenario 900 run --cluster=process --plans=${process_plans} --seed=20263 --jobs=5)
-foreach(plan membership lost-disk)
+foreach(plan membership lost-disk restore-across-split)
   add_command_test(process_${plan} scenario 900
     run --cluster=process --plan=${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.textproto --repeat=0)
 endforeach()
@@ -136,6 +136,8 @@ set_tests_properties(process_ten_plans process_membership process_lost-disk syst
 add_command_test(campaign_disk scenario 900 run --plans=${self_check_plans} --profile=disk --seed=20263 --jobs=1)
 add_command_test(campaign_tables scenario 900 run --plans=${self_check_plans} --profile=tables --seed=20265 --jobs=1)
 add_command_test(campaign_clocks scenario 900 run --plans=${self_check_plans} --profile=clocks --seed=20264 --jobs=1)
+add_command_test(campaign_growth scenario 900
+  run --plans=${self_check_plans} --profile=schedules,splits,rare --seed=20267 --jobs=1)
 foreach(plan create restore)
   add_command_test(enumerate_${plan}_fail scenario 900
     enumerate ${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.textproto --fail ${some_points} --jobs=1)
@@ -162,7 +164,7 @@ set_tests_properties(enumerate_recovery enumerate_restore-twice enumerate_instal
 add_command_test(campaign_10000_plans nightly 7200 run --plans=10000)
 add_command_test(campaign_20000_of_all_profiles nightly 7200 run --plans=20000 --profile=all)
 add_command_test(campaign_1000_self_checks nightly 3600 run --plans=1000 --self-check=1)
-foreach(plan membership)
+foreach(plan membership restore-across-split)
   add_command_test(enumerate_${plan} nightly 3600 enumerate ${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.textproto)
 endforeach()
 foreach(plan create restore drop install drop-table import membership recovery restore-twice)
@@ -189,6 +191,6 @@ foreach(plan kill power-loss)
   add_command_test(process_${plan}_all nightly 3600 run --cluster=process --plan-timeout=3000
     --plan=${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}-all.textproto)
 endforeach()
-foreach(profile disk clocks tables)
+foreach(profile disk clocks tables schedules splits rare)
   add_command_test(campaign_${profile}_5000 nightly 7200 run --plans=5000 --profile=${profile})
 endforeach()

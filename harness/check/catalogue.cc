@@ -68,6 +68,12 @@ class CatalogueCheck {
     std::string summary = absl::StrCat(name, " went through its states in an order that is not theirs");
     if (rank == 1 && early != nullptr && early->kind == CatalogueKind::kList)
       summary = absl::StrCat(name, " was forgotten");
+    // The place of an answer in the master's log tells an old state from a newer one that has lost something.
+    const CatalogueOperation* late = contradiction->latest.witness;
+    const bool is_list = early != nullptr && early->kind == CatalogueKind::kList;
+    if (is_list && late != nullptr && early->log_index < late->log_index) {
+      summary = absl::StrCat("a list gave an old answer, from before ", name, " was ", state);
+    }
     if (early == nullptr) summary = absl::StrCat(name, " became ", state, ", which nobody asked for");
     log_.Add(absl::StrCat("advance/", name), "", std::move(summary),
              {absl::StrCat("became ", state, " by ", BoundText(contradiction->latest, snapshot, id)),
@@ -130,8 +136,7 @@ class CatalogueCheck {
 
   // Known to share one: tables of both are on record.
   bool ShareTable(const RestorationTrack& a, const RestorationTrack& b) const {
-    return tracks_.snapshots.contains(a.snapshot) && tracks_.snapshots.contains(b.snapshot) &&
-           tracks_.MayShareTable(a.snapshot, b.snapshot);
+    return HaveCommonTable(a.tables, b.tables);
   }
 
   void ReportOverlap(uint32_t a, uint32_t b, std::vector<std::string> evidence) {
@@ -168,6 +173,7 @@ class CatalogueCheck {
       if (SnapshotRankOf(listed.state) < 0)
         report(absl::StrCat("snapshot ", listed.number, " ", StateName(listed.state)));
     }
+    for (const CatalogueOperation::Scheduled& listed : op.scheduled) snapshots.emplace(listed.number, listed.state);
     std::set<uint32_t> seen;
     std::vector<const Listed*> running;
     for (const Listed& listed : op.restorations) {
@@ -176,7 +182,7 @@ class CatalogueCheck {
         report(absl::StrCat("restoration ", listed.number, " ", StateName(listed.state)));
       }
       const RestorationTrack& track = tracks_.restorations.at(listed.number);
-      if (track.requests > 0 && track.snapshot != listed.snapshot) {
+      if (track.requests > 0 && track.snapshot != listed.snapshot && track.snapshot != kAnySnapshot) {
         report(absl::StrCat("restoration ", listed.number, " of snapshot ", listed.snapshot, ", asked for of snapshot ",
                             track.snapshot));
       }

@@ -58,13 +58,17 @@ struct CatalogueWindows {
   std::map<uint32_t, SnapshotWindow> snapshots;
   std::map<uint32_t, RestorationWindow> restorations;
   std::map<uint32_t, TableWindow> tables;
+  // The tables of each schedule. With one, there may be snapshots that no list has shown yet.
+  std::map<uint32_t, std::vector<uint32_t>> schedules;
 };
 
 // Returns the windows of a history that may still be going on.
 CatalogueWindows WindowsOf(const CatalogueHistory& history);
 
 struct CatalogueOptions {
-  uint32_t table_count = 0;  // tables that exist from the run's beginning on; 0: not known
+  uint32_t table_count = 0;     // tables that exist from the run's beginning on; 0: not known
+  bool tablets_change = false;  // Tablets may split, or their replicas may move.
+  bool is_undisturbed = false;  // Every node answers in time, and no leader changes.
 };
 
 std::vector<Violation> CheckCatalogue(const CatalogueHistory& history, const CatalogueOptions& options);

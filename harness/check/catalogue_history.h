@@ -27,10 +27,28 @@ enum class RefusalReason : uint8_t {
   kAlreadyExists,
   kOutsideHistory,  // of a restore to a moment that the snapshot does not go back to
   kOther,
+  kNotPlaced,  // A replica lacks a directory of the import, or has a wrong one.
+  kNotShown,   // A replica did not show its directory of the import in time.
+  kHasSchedule,
+  kTabletsChange,  // Tablets are being split, or their replicas are being changed.
 };
 
+// A restore by a schedule names this instead of a snapshot, since the system chooses one.
+inline constexpr uint32_t kAnySnapshot = 0xFFFFFFFE;
+
 struct CatalogueOperation {
-  enum class Kind : uint8_t { kCreate, kRestore, kDelete, kList, kImport, kDropTable, kListTables };
+  enum class Kind : uint8_t {
+    kCreate,
+    kRestore,
+    kDelete,
+    kList,
+    kImport,
+    kDropTable,
+    kListTables,
+    kCreateSchedule,
+    kChangeSchedule,
+    kDeleteSchedule
+  };
   struct ListedTable {
     uint32_t number = 0;
     TableState state = TableState::kRunning;
@@ -40,6 +58,14 @@ struct CatalogueOperation {
     CatalogueState state = CatalogueState::kCreating;
     uint32_t snapshot = 0;  // restorations: of which snapshot
   };
+  // A schedule has made this snapshot. No plan has given it its number.
+  struct Scheduled {
+    uint32_t number = 0;
+    uint32_t schedule = 0;
+    CatalogueState state = CatalogueState::kCreating;
+    bool was_complete = false;  // It is COMPLETE, or was before its deletion.
+  };
+
   Kind kind = Kind::kList;
   history::Outcome outcome = history::Outcome::kIndeterminate;
   RefusalReason refusal = RefusalReason::kNone;  // kFail only
@@ -53,6 +79,8 @@ struct CatalogueOperation {
   uint32_t table = 0;        // drop of a table
   // Import: what it asks for is sound, and fits the table. Restore of an import: all its directories are in place.
   bool fits = true;
+  // Restore of an import: all its directories were in place before any restore was asked for, on sound disks.
+  bool was_placed = false;
   bool keeps_history = false;  // create
   // Restore: the last event before the moment that is to come back. kPending: that of the snapshot, or it is not known.
   int64_t moment = history::kPending;
@@ -60,6 +88,17 @@ struct CatalogueOperation {
   std::vector<Listed> snapshots;           // list, kOk
   std::vector<Listed> restorations;        // list, kOk
   std::vector<ListedTable> listed_tables;  // list of tables, kOk: those that were dropped as well; the others are gone
+
+  // --- Schedules. Their creates and their restores name `tables` too.
+  uint32_t schedule = 0;             // It is 0 if the operation is about none.
+  int64_t interval_us = 0;           // create, change
+  int64_t retention_us = 0;          // create, change
+  std::vector<uint32_t> schedules;   // list, kOk
+  std::vector<Scheduled> scheduled;  // list, kOk; these are not among `snapshots`
+  // Schedules make promises about time, so the cluster's time is kept beside the events.
+  int64_t invoke_us = 0;
+  int64_t complete_us = 0;
+  int64_t moment_us = 0;
 };
 
 using CatalogueHistory = std::vector<CatalogueOperation>;

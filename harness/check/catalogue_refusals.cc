@@ -88,6 +88,7 @@ std::optional<std::string> UntrueExists(const CatalogueOperation& op, const Cata
 std::optional<std::string> UntrueOutside(const CatalogueOperation& op, const CatalogueTracks& tracks) {
   const auto at = tracks.snapshots.find(op.snapshot);
   if (at == tracks.snapshots.end() || op.moment == history::kPending) return std::nullopt;
+  if (tracks.MayHaveSchedule(op.snapshot)) return std::nullopt;  // Its snapshots may have come in between.
   const int64_t asked = at->second.states.earliest(kRankCreating).event;
   // Nothing that comes after the snapshot was made changes how far it goes back.
   const int64_t made = at->second.complete == nullptr ? op.complete : at->second.complete->complete;
@@ -105,6 +106,7 @@ std::optional<std::string> UntrueOutside(const CatalogueOperation& op, const Cat
     if (covers && was_complete && !may_be_gone) goes_back = true;
   }
   for (const auto& [number, restoration] : tracks.restorations) {
+    if (restoration.states.latest(kRankOver).event <= op.moment) continue;  // The history has begun anew since.
     if (restoration.states.earliest(kRankRestoring).event < std::min(made, op.invoke) &&
         tracks.MayShareTable(restoration.snapshot, op.snapshot)) {
       return std::nullopt;
@@ -118,7 +120,19 @@ std::optional<std::string> UntrueOutside(const CatalogueOperation& op, const Cat
 
 std::optional<std::string> UntrueRefusal(const CatalogueOperation& op, const CatalogueTracks& tracks,
                                          const CatalogueOptions& options) {
+  // ScheduleJudge knows what else can stand in the way of a schedule.
+  if (op.schedule != 0 && op.refusal != RefusalReason::kRestorationRunning) return std::nullopt;
   switch (op.refusal) {
+    case RefusalReason::kNotPlaced:
+      return Unless(!op.was_placed || StatesDuring(op, tracks).deleting, "every directory was in its place, and sound");
+    case RefusalReason::kNotShown:
+      return Unless(!op.was_placed || !options.is_undisturbed,
+                    "every directory was in its place, and every node answered");
+    case RefusalReason::kHasSchedule:
+      return Unless(op.kind == CatalogueKind::kDropTable && tracks.scheduled_tables.contains(op.table),
+                    "no schedule needs it");
+    case RefusalReason::kTabletsChange:
+      return Unless(options.tablets_change, "no tablet was split or moved");
     case RefusalReason::kNone:
       return std::nullopt;
     case RefusalReason::kOther:  // names nothing that could be held against the history
@@ -127,11 +141,8 @@ std::optional<std::string> UntrueRefusal(const CatalogueOperation& op, const Cat
     case RefusalReason::kNotFound:
       return UntrueNotFound(op, tracks, options);
     case RefusalReason::kNotComplete: {
-      // An import can be refused because its directories are not all in their places, which the catalogue can't know.
-      const auto snapshot = tracks.snapshots.find(op.snapshot);
-      if (op.kind == CatalogueKind::kRestore && snapshot != tracks.snapshots.end() && snapshot->second.imported) {
-        return std::nullopt;
-      }
+      // Under a schedule, a restore begins with another snapshot, which may fail.
+      if (op.kind == CatalogueKind::kRestore && tracks.MayHaveSchedule(op.snapshot)) return std::nullopt;
       const Possible possible = StatesDuring(op, tracks);
       const bool failed = possible.failed && op.kind == CatalogueKind::kRestore;  // a FAILED snapshot can be deleted
       return Unless(possible.creating || failed || possible.deleting || possible.deleted,

@@ -30,6 +30,14 @@ const char* RefusalName(RefusalReason reason) {
       return "already exists";
     case RefusalReason::kOutsideHistory:
       return "the snapshot does not go back to that moment";
+    case RefusalReason::kNotPlaced:
+      return "a directory of the import is missing or wrong";
+    case RefusalReason::kNotShown:
+      return "the directories of the import were not shown";
+    case RefusalReason::kHasSchedule:
+      return "a schedule needs it";
+    case RefusalReason::kTabletsChange:
+      return "tablets are being split or moved";
     case RefusalReason::kOther:
       return "another reason";
   }
@@ -62,7 +70,11 @@ void AddRequests(const CatalogueHistory& history, CatalogueTracks* tracks) {
       RestorationTrack& track = tracks->restorations[op.restoration];
       track.snapshot = op.snapshot;
       ++track.requests;
+      const auto snapshot = tracks->snapshots.find(op.snapshot);
+      track.tables = snapshot == tracks->snapshots.end() ? op.tables : snapshot->second.tables;
       if (ok) track.states.AtLeast(kRankRestoring, op);
+    } else if (op.kind == CatalogueKind::kCreateSchedule) {
+      tracks->scheduled_tables.insert(op.tables.begin(), op.tables.end());
     } else if (ok) {
       for (const Listed& listed : op.snapshots) tracks->snapshots[listed.number];
       for (const Listed& listed : op.restorations) tracks->restorations[listed.number];
@@ -101,6 +113,7 @@ void AddLists(const CatalogueHistory& history, CatalogueTracks* tracks) {
 void AddBeginnings(const CatalogueHistory& history, CatalogueTracks* tracks) {
   for (const auto& [id, restoration] : tracks->restorations) {
     if (restoration.requests == 0 || !restoration.states.certain(kRankRestoring)) continue;
+    if (restoration.snapshot == kAnySnapshot) continue;
     SnapshotTrack& snapshot = tracks->snapshots[restoration.snapshot];
     snapshot.states.By(kRankEnded, restoration.states.latest(kRankRestoring));
     snapshot.states.NotBefore(kRankDeleting, restoration.states.earliest(kRankRestoring));
@@ -108,7 +121,7 @@ void AddBeginnings(const CatalogueHistory& history, CatalogueTracks* tracks) {
   }
   // Accepted by the only request of that id: it began during this very call, not during an earlier one.
   for (const CatalogueOperation& op : history) {
-    if (op.kind != CatalogueKind::kRestore || op.outcome != Outcome::kOk) continue;
+    if (op.kind != CatalogueKind::kRestore || op.outcome != Outcome::kOk || op.snapshot == kAnySnapshot) continue;
     if (tracks->restorations[op.restoration].requests == 1)
       tracks->snapshots[op.snapshot].states.Exactly(kRankEnded, op);
   }
@@ -193,9 +206,17 @@ bool CatalogueTracks::MayShareTable(uint32_t a, uint32_t b) const {
   const auto first = snapshots.find(a);
   const auto second = snapshots.find(b);
   if (a == b || first == snapshots.end() || second == snapshots.end()) return true;
-  const std::vector<uint32_t>& tables = second->second.tables;
-  return std::any_of(first->second.tables.begin(), first->second.tables.end(),
-                     [&](uint32_t table) { return std::find(tables.begin(), tables.end(), table) != tables.end(); });
+  return HaveCommonTable(first->second.tables, second->second.tables);
+}
+
+bool CatalogueTracks::MayHaveSchedule(uint32_t snapshot) const {
+  const auto track = snapshots.find(snapshot);
+  return track != snapshots.end() &&
+         std::ranges::any_of(track->second.tables, [this](uint32_t table) { return scheduled_tables.contains(table); });
+}
+
+bool HaveCommonTable(const std::vector<uint32_t>& a, const std::vector<uint32_t>& b) {
+  return std::ranges::find_first_of(a, b) != a.end();
 }
 
 std::string OperationText(const CatalogueOperation& op) {
@@ -205,7 +226,10 @@ std::string OperationText(const CatalogueOperation& op) {
       absl::StrAppend(&out, "create snapshot ", op.snapshot);
       break;
     case CatalogueKind::kRestore:
-      absl::StrAppend(&out, "restore snapshot ", op.snapshot, " as restoration ", op.restoration);
+      absl::StrAppend(&out,
+                      op.schedule != 0 ? absl::StrCat("restore by schedule ", op.schedule)
+                                       : absl::StrCat("restore snapshot ", op.snapshot),
+                      " as restoration ", op.restoration);
       break;
     case CatalogueKind::kDelete:
       absl::StrAppend(&out, "delete snapshot ", op.snapshot);
@@ -218,6 +242,15 @@ std::string OperationText(const CatalogueOperation& op) {
       break;
     case CatalogueKind::kDropTable:
       absl::StrAppend(&out, "drop table ", op.table);
+      break;
+    case CatalogueKind::kCreateSchedule:
+      absl::StrAppend(&out, "create schedule ", op.schedule);
+      break;
+    case CatalogueKind::kChangeSchedule:
+      absl::StrAppend(&out, "change schedule ", op.schedule);
+      break;
+    case CatalogueKind::kDeleteSchedule:
+      absl::StrAppend(&out, "delete schedule ", op.schedule);
       break;
     case CatalogueKind::kListTables:
       out += "list tables";

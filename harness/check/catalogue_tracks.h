@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,8 @@ struct SnapshotTrack {
 struct RestorationTrack {
   Advance states{kRankDropped};
   uint32_t snapshot = 0;
-  int requests = 0;  // that were not refused
+  int requests = 0;              // that were not refused
+  std::vector<uint32_t> tables;  // It is empty if they are not on record.
   const CatalogueOperation* restored = nullptr;
   const CatalogueOperation* failed = nullptr;
 };
@@ -45,10 +47,14 @@ struct CatalogueTracks {
   std::map<uint32_t, SnapshotTrack> snapshots;
   std::map<uint32_t, RestorationTrack> restorations;
   TableTracks tables;
+  std::set<uint32_t> scheduled_tables;  // A schedule may cover these at some time.
 
   // True if it can't be excluded that the two snapshots have a table in common.
   bool MayShareTable(uint32_t a, uint32_t b) const;
+  bool MayHaveSchedule(uint32_t snapshot) const;
 };
+
+bool HaveCommonTable(const std::vector<uint32_t>& a, const std::vector<uint32_t>& b);
 
 CatalogueTracks TracksOf(const CatalogueHistory& history);
 

@@ -28,6 +28,8 @@ void OpenWindows(const CatalogueHistory& history, CatalogueWindows* windows) {
       if (inserted) at->second.step = op.step;
       SetMin(&at->second.invoke, op.invoke);
       if (op.outcome == Outcome::kOk) SetMin(&at->second.accepted, op.complete);
+    } else if (op.kind == CatalogueOperation::Kind::kCreateSchedule) {
+      windows->schedules[op.schedule] = op.tables;
     } else if (op.kind == CatalogueOperation::Kind::kDropTable) {
       TableWindow& window = windows->tables[op.table];
       SetMin(&window.drop_invoke, op.invoke);
@@ -48,6 +50,13 @@ void ReadList(const CatalogueOperation& op, CatalogueWindows* windows) {
       SetMin(&window.deleting_seen, op.complete);
       SetMin(&window.deleted_seen, op.complete);
     }
+  }
+  for (const CatalogueOperation::Scheduled& listed : op.scheduled) {
+    const auto [at, inserted] = windows->snapshots.try_emplace(listed.number);
+    SnapshotWindow& window = at->second;
+    if (inserted) window.tables = windows->schedules[listed.schedule];
+    window.delete_invoke = 0;  // Its schedule may delete it at any time.
+    if (listed.state == CatalogueState::kDeleted) SetMin(&window.deleted_seen, op.complete);
   }
   for (const CatalogueOperation::Listed& listed : op.restorations) {
     const auto at = windows->restorations.find(listed.number);

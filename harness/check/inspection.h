@@ -115,6 +115,7 @@ struct ReplicaInspection {
   std::optional<LogInspection> log = {};  // nullopt: it can't be seen, or the replica is out of service
   // Anything in the replica's directories that is neither its live generation nor a snapshot directory: relative paths.
   std::vector<std::string> strays;
+  uint64_t missing_generation = 0;  // The journal calls this generation live, and it has no directory. 0: it has one.
 };
 
 // Directories on a node of a replica that it does not host: that it was told to remove, or that nobody knows.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace holdfast::check {
 namespace {
@@ -19,6 +20,14 @@ void Inventory::Check(const Inspection& inspection, const CatalogueWindows& wind
   CheckDropped(inspection, windows);
   for (const ReplicaInspection& replica : inspection.replicas) {
     if (replica.damaged) continue;  // it may be held up in the middle of something, for ever
+    if (replica.missing_generation != 0) {
+      log_.Add(
+          ReplicaKey("strays", replica.replica), "I6",
+          absl::StrCat("the live generation ", replica.missing_generation, " of ", TabletText(replica.replica.tablet),
+                       " is missing on node ", replica.replica.node),
+          {StateText(replica),
+           absl::StrCat("found instead: ", replica.strays.empty() ? "nothing" : absl::StrJoin(replica.strays, ", "))});
+    }
     if (!replica.strays.empty() && log_.Wants(ReplicaKey("strays", replica.replica))) {
       std::vector<std::string> evidence = {
           absl::StrCat(StateText(replica), ", at event ", inspection.event, ", ", inspection.reason)};
@@ -89,6 +98,7 @@ void Inventory::CheckSnapshot(const Inspection& inspection, const ReplicaInspect
   if (!found.snapshot.has_value()) return report("an unknown snapshot", "its name is no id of the plan");
   const std::string name = absl::StrCat("snapshot ", *found.snapshot);
   const auto window = windows.snapshots.find(*found.snapshot);
+  if (window == windows.snapshots.end() && !windows.schedules.empty()) return;
   if (window == windows.snapshots.end()) return report(name, "every create of it was refused");
   const SnapshotWindow& seen = window->second;
   if (seen.deleted_seen <= inspection.event) {

@@ -113,6 +113,8 @@ struct RunRecord {
   // A violation ended the run: operations are still open, and what is not known yet is no finding. This is false if the
   // only violation is that the cluster did not come to rest.
   bool cut_short = false;
+  // The clocks of the nodes are at most so far from the cluster's time. It is nullopt if faults have struck them.
+  std::optional<int64_t> clock_error_us = std::nullopt;
 };
 
 // What a judge says of the whole run, besides its violations.

@@ -20,6 +20,7 @@
 #include "harness/check/replica_agreement.h"
 #include "harness/check/reply_order.h"
 #include "harness/check/scan_shape.h"
+#include "harness/check/schedule_judge.h"
 #include "harness/check/snapshots.h"
 #include "harness/check/transactions/row_transactions.h"
 #include "harness/check/transactions/transaction_judge.h"
@@ -184,18 +185,18 @@ class InventoryJudge final : public Judge {
 // What clients saw of the catalogue, and of the rows of dropped tables.
 class CatalogueJudge final : public Judge {
  public:
-  explicit CatalogueJudge(uint32_t tables) : tables_(tables) {}
+  explicit CatalogueJudge(const CatalogueOptions& options) : options_(options) {}
   std::string name() const override { return "catalogue"; }
   Opinion OnEnd(const RunRecord& record) override {
     inputs_ = record.catalogue.size();
-    violations_ = CheckCatalogue(record.catalogue, {.table_count = tables_});
+    violations_ = CheckCatalogue(record.catalogue, options_);
     std::vector<Violation> uses = CheckTableUses(WindowsOf(record.catalogue).tables, record.table_uses);
     std::move(uses.begin(), uses.end(), std::back_inserter(violations_));
     return {};
   }
 
  private:
-  const uint32_t tables_;
+  const CatalogueOptions options_;
 };
 
 class ReplyOrderJudge final : public Judge {
@@ -264,7 +265,9 @@ JudgePanel::JudgePanel(const Options& options) {
                                .complete_waits_for_majority = options.complete_waits_for_majority},
       options.snapshots_in_replicas));
   judges_.push_back(std::make_unique<InventoryJudge>(options.tablets_per_table));
-  judges_.push_back(std::make_unique<CatalogueJudge>(options.tables));
+  judges_.push_back(std::make_unique<CatalogueJudge>(
+      CatalogueOptions{options.tables, options.tablets_change, options.is_undisturbed}));
+  if (options.has_schedules) judges_.push_back(std::make_unique<ScheduleJudge>());
   judges_.push_back(std::make_unique<ReplyOrderJudge>());
   judges_.push_back(std::make_unique<ScanJudge>(options.owns_key, options.before));
   judges_.push_back(std::make_unique<EndingJudge>());

@@ -41,6 +41,10 @@ class JudgePanel {
     bool has_old_revisions = false;
     bool has_contents = false;  // snapshots contain more than rows
     bool has_consumers = false;
+    bool has_schedules = false;
+    // These two are as in CatalogueOptions.
+    bool tablets_change = false;
+    bool is_undisturbed = false;
     bool has_driver = false;               // a program of somebody else says how operations ended
     int64_t search_work_max = 20'000'000;  // configurations that the search for an order may visit
   };

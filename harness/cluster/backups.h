@@ -32,7 +32,8 @@ class Backups {
   struct Part {
     uint32_t object = 0;
     DirectoryFiles files = {};
-    check::Rows rows = {};  // the rows that the files hold
+    check::Rows rows = {};          // the rows that the files hold
+    uint32_t objects_in_files = 1;  // The files also hold the other objects of its tablet; see splits.h.
   };
   struct Export {
     std::vector<uint32_t> tables = {};

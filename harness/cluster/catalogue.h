@@ -35,6 +35,10 @@ struct CatalogueCall {
   uint32_t node = 0;                  // kCreate: the member whose state is saved; 0: the system chooses
   int64_t deadline_us = 0;            // as in Call
   uint64_t identity = 0;              // likewise
+  // These are as in check::CatalogueOperation, for systems with Ability::kSchedules.
+  uint32_t schedule = 0;
+  int64_t interval_us = 0;
+  int64_t retention_us = 0;
 };
 struct CatalogueResult {
   history::Outcome outcome = history::Outcome::kIndeterminate;  // the rule is that of CallResult
@@ -55,6 +59,8 @@ struct CatalogueResult {
   std::vector<check::CatalogueOperation::Listed> snapshots = {};     // kList
   std::vector<check::CatalogueOperation::Listed> restorations = {};  // kList
   std::vector<check::CatalogueOperation::ListedTable> tables = {};   // kListTables; also tables being dropped
+  std::vector<uint32_t> schedules = {};                              // kList
+  std::vector<check::CatalogueOperation::Scheduled> scheduled = {};  // kList
 };
 using CatalogueDone = std::function<void(const CatalogueResult&)>;
 

@@ -44,6 +44,7 @@ class Moments;
 class Network;
 class Probes;
 class Replicas;
+class Splits;
 class TableScans;
 class Watches;
 class Workloads;
@@ -165,6 +166,7 @@ class Cluster {
   // Work of an operator.
   virtual Membership* membership() { return nullptr; }
   virtual Maintenance* maintenance() { return nullptr; }
+  virtual Splits* splits() { return nullptr; }
 };
 
 }  // namespace holdfast

@@ -54,7 +54,8 @@ Phase EndedBy(Probe probe) {
 
 bool IsOfMembership(Probe probe) {
   return probe == Probe::kBootstrapBegun || probe == Probe::kMemberAdded || probe == Probe::kMemberPromoted ||
-         probe == Probe::kMemberRemoved || probe == Probe::kReplicaDeleted;
+         probe == Probe::kMemberRemoved || probe == Probe::kReplicaDeleted ||
+         sut::ProbeName(probe).starts_with("tablet.split.");
 }
 
 std::vector<plan::ProbeInfo> ProbeInfos() {
@@ -101,6 +102,7 @@ std::vector<plan::Tuning> Tunings() {
       {"tablet_call_timeout_us", of(standard.tablet_call_timeout_us), 10'000, 60'000'000},
       {"snapshot_timeout_us", of(standard.snapshot_timeout_us), 100'000, kHourUs},
       {"attempt_timeout_us", of(standard.attempt_timeout_us), 10'000, kHourUs},
+      {"split_after_bytes", of(standard.split_after_bytes), 1, uint64_t{1} << 40},
   };
 }
 
@@ -125,7 +127,8 @@ plan::Capabilities MakeCapabilities() {
   can.abilities = {Ability::kPowerLoss,     Ability::kPause,          Ability::kPartition,  Ability::kOneWayPartition,
                    Ability::kSlowLink,      Ability::kWeather,        Ability::kDiskFault,  Ability::kClockFault,
                    Ability::kListSnapshots, Ability::kDeleteSnapshot, Ability::kMoveLeader, Ability::kMaintain,
-                   Ability::kInspect,       Ability::kChangeReplicas, Ability::kDropTable,  Ability::kImportSnapshot};
+                   Ability::kInspect,       Ability::kChangeReplicas, Ability::kDropTable,  Ability::kImportSnapshot,
+                   Ability::kSchedules,     Ability::kSplits};
   can.cluster_sizes = {1, 3, 5, 7, 9};
   can.tuning = Tunings();
   can.log_kept = sut::NodeOptions().log_retention_entries;

@@ -33,6 +33,7 @@ std::vector<std::string> CatalogueDifference(const sut::CatalogueState& memory, 
   Compare("table", memory.tables, store.tables, &lines);
   Compare("snapshot", memory.snapshots, store.snapshots, &lines);
   Compare("restoration", memory.restorations, store.restorations, &lines);
+  Compare("schedule", memory.schedules, store.schedules, &lines);
   return lines;
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "harness/intree/ledger_entry.h"
 #include "harness/intree/read_books.h"
+#include "harness/intree/tablet_lines.h"
 
 namespace holdfast {
 
@@ -39,9 +40,11 @@ void InspectSnapshots(const ReplicaDirectories& at, const PlanIds& ids, DiskView
 }
 
 void InspectStrays(const ReplicaDirectories& at, DiskView* disk, ReplicaInspection* out) {
-  for (const std::string& name : disk->NamesIn(at.layout.live())) {
-    if (name != absl::StrCat(at.generation)) out->strays.push_back(absl::StrCat("generations/", name));
-  }
+  std::vector<std::string> others = disk->NamesIn(at.layout.live());
+  const bool has_live = std::erase(others, absl::StrCat(at.generation)) > 0;
+  // The first generation is made after its record in the journal.
+  if (!has_live && (at.generation > 1 || !others.empty())) out->missing_generation = at.generation;
+  for (const std::string& name : others) out->strays.push_back(absl::StrCat("generations/", name));
   for (const std::string& name : disk->NamesIn(at.layout.incoming())) {
     out->strays.push_back(absl::StrCat("incoming/", name));
   }
@@ -143,12 +146,15 @@ NodeInspection InspectStoppedNode(const sut::NodeLayout& layout, const NodeLife&
     return node;
   }
   std::set<sut::TabletId> hosted;
+  std::vector<std::pair<sut::TabletId, ReplicaInspection>> tablets;
   for (const JournaledReplica& replica : *records) {
     if (replica.record.removed()) continue;
-    node.replicas.push_back(InspectReplica(layout, life, replica, ids, disk));
+
     const auto tablet = sut::IdFromBytes<sut::TabletId>(replica.record.tablet());
     if (tablet.ok()) hosted.insert(*tablet);
+    tablets.emplace_back(tablet.value_or(sut::kMasterTablet), InspectReplica(layout, life, replica, ids, disk));
   }
+  node.replicas = ByObject(std::move(tablets), ids);
   node.left_overs = FindLeftOvers(layout, life, hosted, ids, disk);
   return node;
 }

@@ -27,26 +27,30 @@ absl::StatusOr<Backups::Export> IntreeCluster::ExportSnapshot(uint32_t snapshot,
   payload.set_snapshot(Bytes(ids_.Snapshot(snapshot)));
   payload.set_state(sut::proto::SnapshotInfo::COMPLETE);
   for (const uint32_t table : tables) {
-    const sut::proto::TableInfo info = TableOf(plan_, ids_, table);
+    const sut::proto::TableInfo info = TableOf(plan_, ids_, table, lines_);
     auto* out = payload.add_tables();
     out->set_id(info.id());
     out->set_name(info.name());
     out->mutable_keyspace()->set_name(info.keyspace());
     out->mutable_keyspace()->set_id(sut::UuidBytes(plan_.seed() | 1, 1));  // nothing depends on it here
-    for (uint32_t ordinal = 0; ordinal < ids_.tablets_per_table(); ++ordinal) {
-      const uint32_t object = table * ids_.tablets_per_table() + ordinal;
+    for (const sut::proto::TabletInfo& tablet : info.tablets()) {
+      const PlannedTablet& planned = *ids_.Find(*sut::IdFromBytes<sut::TabletId>(tablet.id()));
+      const uint32_t object = planned.objects.first;
       std::optional<SnapshotCopy> copy = CopyTablet(object, snapshot);
       if (!copy) return absl::NotFoundError(absl::StrCat("no replica has tablet ", object, " at hand"));
       auto* part = out->add_tablets();
-      part->set_id(info.tablets(static_cast<int>(ordinal)).id());
-      part->set_hash_begin(info.tablets(static_cast<int>(ordinal)).hash_begin());
-      part->set_hash_end(info.tablets(static_cast<int>(ordinal)).hash_end());
+      part->set_id(tablet.id());
+      part->set_hash_begin(tablet.hash_begin());
+      part->set_hash_end(tablet.hash_end());
       part->mutable_source()->set_snapshot(payload.snapshot());
       part->mutable_source()->set_tablet(part->id());
       *part->mutable_source()->mutable_op() = copy->contents.metadata.op();
       part->mutable_source()->set_rows(copy->contents.rows);
       part->mutable_source()->set_rows_crc32c(copy->contents.rows_crc32c);
-      exported.parts.push_back({object, std::move(copy->files), std::move(copy->rows)});
+      for (uint32_t own = object; planned.objects.contains(own); ++own) {
+        Part& held = exported.parts.emplace_back(Part{own, copy->files, copy->rows, planned.objects.count});
+        std::erase_if(held.rows, [&](const auto& row) { return ids_.ObjectOfKey(planned, row.first) != own; });
+      }
     }
   }
   auto file = sut::EncodeExport(payload);
@@ -57,7 +61,7 @@ absl::StatusOr<Backups::Export> IntreeCluster::ExportSnapshot(uint32_t snapshot,
 
 std::string IntreeCluster::SnapshotPath(const sut::NodeLayout& disk, const SnapshotPlace& place) const {
   const sut::TableId table = ids_.Table(ids_.TableOfObject(place.object));
-  return sut::ReplicaLayout(disk, table, ids_.Tablet(place.object)).snapshot(ids_.Snapshot(place.snapshot));
+  return sut::ReplicaLayout(disk, table, lines_.Present(place.object).id).snapshot(ids_.Snapshot(place.snapshot));
 }
 
 // The leader comes first. Another node serves if the leader's directory is missing or damaged.
@@ -72,7 +76,7 @@ std::optional<SnapshotCopy> IntreeCluster::CopyTablet(uint32_t object, uint32_t 
   for (const uint32_t node : nodes) {
     auto copy = CopySnapshot({.node = node, .object = object, .snapshot = snapshot});
     if (copy.ok() && copy->contents.metadata.snapshot() == Bytes(ids_.Snapshot(snapshot)) &&
-        copy->contents.metadata.tablet() == Bytes(ids_.Tablet(object))) {
+        copy->contents.metadata.tablet() == Bytes(lines_.Present(object).id)) {
       return *std::move(copy);
     }
   }
@@ -92,7 +96,7 @@ absl::StatusOr<ImportCommand> IntreeCluster::ImportCommandOf(const Import& impor
   command.set_source(payload->snapshot());
   for (int i = 0; i < payload->tables_size(); ++i) {
     const uint32_t table = import.tables[static_cast<size_t>(i)];
-    auto mapped = sut::MapTablets(payload->tables(i), TableOf(plan_, ids_, table), bugs);
+    auto mapped = sut::MapTablets(payload->tables(i), TableOf(plan_, ids_, table, lines_), bugs);
     if (!mapped.ok()) return mapped.status();
     *command.add_tables() = *std::move(mapped);
   }
@@ -105,8 +109,10 @@ absl::StatusOr<std::map<uint32_t, uint32_t>> IntreeCluster::SourcesOf(const Impo
   std::map<uint32_t, uint32_t> sources;
   for (const ImportCommand::Table& table : command->tables()) {
     for (const ImportCommand::Tablet& part : table.tablets()) {
-      sources[*ids_.ObjectNumber(*sut::IdFromBytes<sut::TabletId>(part.tablet()))] =
-          *ids_.ObjectNumber(*sut::IdFromBytes<sut::TabletId>(part.source().tablet()));
+      const ObjectRange to = ids_.Find(*sut::IdFromBytes<sut::TabletId>(part.tablet()))->objects;
+      const ObjectRange from = ids_.Find(*sut::IdFromBytes<sut::TabletId>(part.source().tablet()))->objects;
+      for (uint32_t object = to.first; to.contains(object); ++object)
+        sources[object] = from.first + object % from.count;
     }
   }
   return sources;

@@ -1,5 +1,6 @@
 #include "harness/intree/intree_cluster.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "harness/intree/requests.h"
@@ -9,15 +10,23 @@
 namespace holdfast {
 
 IntreeCluster::IntreeCluster(const plan::Plan& plan, int64_t recovery_us_max)
-    : plan_(plan), ids_(plan), recovery_us_max_(recovery_us_max) {}
+    : plan_(plan), ids_(plan), lines_(ids_), recovery_us_max_(recovery_us_max) {}
 
 uint64_t IntreeCluster::Invoke(Call call, CallDone done) {
   std::vector<history::Kind> kinds;
   for (const Operation& operation : call.operations) kinds.push_back(operation.kind);
-  return Send({call.session, call.object, RequestOf(call), call.deadline_us, call.identity},
-              [kinds = std::move(kinds), done = std::move(done)](const sut::CallResult& result) {
-                done(CallResultOf(kinds, result));
-              });
+  return Send(
+      {call.session, call.object, RequestOf(call), call.deadline_us, call.identity},
+      [this, object = call.object, kinds = std::move(kinds), done = std::move(done)](const sut::CallResult& result) {
+        done(kinds.front() == history::Kind::kScan ? ScanResultOf(object, result) : CallResultOf(kinds, result));
+      });
+}
+
+CallResult IntreeCluster::ScanResultOf(uint32_t object, sut::CallResult result) const {
+  if (const PlannedTablet* tablet = ids_.Find(result.tablet); tablet != nullptr && tablet->objects.count > 1) {
+    std::erase_if(result.rows, [&](const auto& row) { return ids_.ObjectOfKey(*tablet, row.key()) != object; });
+  }
+  return CallResultOf({history::Kind::kScan}, result);
 }
 
 sut::CallTarget IntreeCluster::TargetOf(uint32_t object) const {
@@ -29,21 +38,32 @@ sut::CallTarget IntreeCluster::TargetOf(uint32_t object) const {
 uint64_t IntreeCluster::Send(Request request, RequestDone done) {
   return SessionOf(request.session)
       ->Call(TargetOf(request.object), std::move(request.body),
-             {.deadline_us = SessionUs(request.deadline_us), .identity = request.identity}, std::move(done));
+             {.deadline_us = SessionUs(request.deadline_us),
+              .identity = request.identity,
+              .hashes = sut::TabletRange(request.object % ids_.tablets_per_table(), ids_.tablets_per_table())},
+             std::move(done));
 }
 
 void IntreeCluster::ScanTable(TableScan scan, std::function<void(const std::vector<CallResult>&)> done) {
   std::vector<sut::CallTarget> tablets;
-  for (const uint32_t object : scan.objects) tablets.push_back(TargetOf(object));
+  for (const uint32_t object : scan.objects) {
+    if (tablets.empty() || tablets.back().tablet != ids_.Tablet(object)) tablets.push_back(TargetOf(object));
+  }
+  const auto by_object = [this, objects = scan.objects,
+                          done = std::move(done)](const std::vector<sut::CallResult>& results) {
+    std::vector<CallResult> out;
+    for (const uint32_t object : objects) {
+      const auto own = std::ranges::find_if(results, [&](const sut::CallResult& result) {
+        const PlannedTablet* tablet = ids_.Find(result.tablet);
+        return tablet != nullptr && tablet->objects.contains(object);
+      });
+      // The results of a scan that has failed are all the same.
+      out.push_back(ScanResultOf(object, own == results.end() ? results.front() : *own));
+    }
+    done(out);
+  };
   sut::ScanTablets(SessionOf(scan.session), tablets,
-                   {.deadline_us = SessionUs(scan.deadline_us), .identity = scan.identity},
-                   [done = std::move(done)](const std::vector<sut::CallResult>& results) {
-                     std::vector<CallResult> out;
-                     for (const sut::CallResult& result : results) {
-                       out.push_back(CallResultOf({history::Kind::kScan}, result));
-                     }
-                     done(out);
-                   });
+                   {.deadline_us = SessionUs(scan.deadline_us), .identity = scan.identity}, by_object);
 }
 
 std::optional<uint32_t> IntreeCluster::ObjectOf(const fault::Target& target) const {
@@ -71,6 +91,11 @@ std::optional<uint32_t> IntreeCluster::Resolve(const fault::Target& target) cons
 }
 
 void IntreeCluster::AskCatalogue(CatalogueCall call, CatalogueDone done) {
+  // The clocks of real servers are slower than the plan's, and take no interval below a second. A schedule then keeps
+  // its snapshots for longer than the plan says, which breaks no promise.
+  for (int64_t* duration_us : {&call.interval_us, &call.retention_us}) {
+    *duration_us = std::max<int64_t>(1'000'000, static_cast<int64_t>(NodeClockUs(*duration_us) - NodeClockUs(0)));
+  }
   sut::proto::Request request = RequestOf(call, ids_);
   if (call.moment_us) {
     const uint64_t time = sut::EndOfMicrosecond(NodeClockUs(*call.moment_us)).value;
@@ -91,9 +116,16 @@ void IntreeCluster::ChangeReplicas(const ReplicaChange& change, CatalogueDone do
       .session = change.session, .object = check::kMasterObject, .body = {}, .deadline_us = change.deadline_us};
   auto* command = request.body.mutable_catalogue()->mutable_change_replicas();
   command->set_table(Bytes(ids_.Table(ids_.TableOfObject(change.object))));
-  command->set_tablet(Bytes(ids_.Tablet(change.object)));
+  command->set_tablet(Bytes(lines_.Present(change.object).id));
   command->set_add_node(change.add_node);
   command->set_remove_node(change.remove_node);
+  Send(std::move(request),
+       [this, done = std::move(done)](const sut::CallResult& result) { done(CatalogueResultOf(result, ids_)); });
+}
+
+void IntreeCluster::SplitTablet(const SplitRequest& split, CatalogueDone done) {
+  Request request{split.session, check::kMasterObject, {}, split.deadline_us, split.identity};
+  request.body.mutable_catalogue()->mutable_split_tablet()->set_tablet(Bytes(lines_.Present(split.object).id));
   Send(std::move(request),
        [this, done = std::move(done)](const sut::CallResult& result) { done(CatalogueResultOf(result, ids_)); });
 }

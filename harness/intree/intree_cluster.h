@@ -23,9 +23,11 @@
 #include "harness/cluster/fences.h"
 #include "harness/cluster/maintenance.h"
 #include "harness/cluster/membership.h"
+#include "harness/cluster/splits.h"
 #include "harness/cluster/table_scans.h"
 #include "harness/intree/plan_ids.h"
 #include "harness/intree/snapshot_copy.h"
+#include "harness/intree/tablet_lines.h"
 #include "harness/plan/plan.pb.h"
 #include "sut/client/session.h"
 #include "sut/proto/service.pb.h"
@@ -39,6 +41,7 @@ class IntreeCluster : public Cluster,
                       public Fences,
                       public Maintenance,
                       public Membership,
+                      public Splits,
                       public TableScans {
  public:
   const PlanIds& ids() const { return ids_; }
@@ -76,6 +79,7 @@ class IntreeCluster : public Cluster,
   Maintenance* maintenance() override { return this; }
   Membership* membership() override { return this; }
   TableScans* table_scans() override { return this; }
+  Splits* splits() override { return this; }
 
   // --- Facets that need nothing but requests.
   // Does the work of Cluster::Invoke for a request that is made.
@@ -84,6 +88,8 @@ class IntreeCluster : public Cluster,
   void AskCatalogue(CatalogueCall call, CatalogueDone done) override;
   void CommitFence(const Fence& fence, CallDone done) override;
   void ChangeReplicas(const ReplicaChange& change, CatalogueDone done) override;
+  ObjectRange ObjectsWith(uint32_t object) const override { return lines_.Present(object).objects; }
+  void SplitTablet(const SplitRequest& split, CatalogueDone done) override;
   void Maintain(uint32_t node, uint32_t object, MaintenanceKind kind) override;
   void MoveLeader(uint32_t object, uint32_t from, uint32_t to) override;
   absl::StatusOr<Export> ExportSnapshot(uint32_t snapshot, const std::vector<uint32_t>& tables) override;
@@ -98,10 +104,14 @@ class IntreeCluster : public Cluster,
 
   const plan::Plan plan_;
   const PlanIds ids_;
+  TabletLines lines_;                // Each world tells it what its replicas report.
   bool planted_bugs_ended_ = false;  // see Moments::EndPlantedBugs
 
  private:
+  // Clients are always sent to the object's first tablet, and have to learn of splits by themselves.
   sut::CallTarget TargetOf(uint32_t object) const;
+  // Returns the result of a scan without the rows of the other objects in the tablet that has answered.
+  CallResult ScanResultOf(uint32_t object, sut::CallResult result) const;
   // Returns the object that a target with a role names, if the plan has it.
   std::optional<uint32_t> ObjectOf(const fault::Target& target) const;
   // The part of a snapshot that one tablet holds, from a node that has it.

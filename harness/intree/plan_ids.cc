@@ -2,14 +2,18 @@
 
 #include "harness/intree/plan_ids.h"
 
+#include <algorithm>
+
 #include "harness/check/inspection.h"
+#include "harness/plan/placement.h"
 #include "sut/base/prng.h"
+#include "sut/tablet/partition.h"
 
 namespace holdfast {
 
 namespace {
 
-enum class IdKind : uint64_t { kTable = 1, kTablet, kSnapshot, kRestoration, kSession };
+enum class IdKind : uint64_t { kTable = 1, kTablet, kSnapshot, kRestoration, kSession, kSchedule };
 
 template <typename Id>
 Id Make(uint64_t seed, IdKind kind, uint32_t number) {
@@ -25,18 +29,46 @@ std::optional<uint32_t> NumberOf(uint64_t seed, IdKind kind, Id id) {
   return number;
 }
 
+void AddWithHeirs(const PlannedTablet& tablet, std::map<sut::TabletId, PlannedTablet>* tablets) {
+  const PlannedTablet* added = &((*tablets)[tablet.id] = tablet);
+  const uint32_t count = tablet.objects.count / 2;
+  for (uint32_t half = 0; half < 2 && count > 0; ++half) {
+    AddWithHeirs({sut::ChildId(tablet.id, half), {tablet.objects.first + half * count, count}, added}, tablets);
+  }
+}
+
 }  // namespace
 
 PlanIds::PlanIds(const plan::Plan& plan)
     : seed_(plan.seed()),
       tablets_per_table_(plan.shape().tablets_per_table()),
-      object_count_(plan.shape().tables() * plan.shape().tablets_per_table()) {}
+      object_count_(plan.shape().tables() * plan.shape().tablets_per_table()),
+      objects_per_first_tablet_(plan::ObjectsPerFirstTablet(plan.shape())),
+      has_schedules_(plan::HasSchedules(plan)) {
+  auto tablets = std::make_shared<std::map<sut::TabletId, PlannedTablet>>();
+  AddWithHeirs({sut::kMasterTablet, {check::kMasterObject, 1}}, tablets.get());
+  for (uint32_t first = 0; first < object_count_; first += objects_per_first_tablet_) {
+    AddWithHeirs({Tablet(first), {first, objects_per_first_tablet_}}, tablets.get());
+  }
+  tablets_ = std::move(tablets);
+}
+
+const PlannedTablet* PlanIds::Find(sut::TabletId id) const {
+  const auto found = tablets_->find(id);
+  return found == tablets_->end() ? nullptr : &found->second;
+}
+
+uint32_t PlanIds::ObjectOfKey(const PlannedTablet& tablet, std::string_view key) const {
+  const auto [first, count] = tablet.objects;
+  const uint32_t ordinal = sut::PartitionHash(key) * tablets_per_table_ / sut::kHashSpace;
+  return std::clamp(first - first % tablets_per_table_ + ordinal, first, first + count - 1);
+}
 
 sut::TableId PlanIds::Table(uint32_t table) const { return Make<sut::TableId>(seed_, IdKind::kTable, table); }
 
 sut::TabletId PlanIds::Tablet(uint32_t object) const {
   if (object == check::kMasterObject) return sut::kMasterTablet;
-  return Make<sut::TabletId>(seed_, IdKind::kTablet, object);
+  return Make<sut::TabletId>(seed_, IdKind::kTablet, object - object % objects_per_first_tablet_);
 }
 
 sut::SnapshotId PlanIds::Snapshot(uint32_t number) const {
@@ -52,13 +84,14 @@ sut::ClientId PlanIds::Session(uint32_t session) const { return Make<sut::Client
 std::optional<uint32_t> PlanIds::TableNumber(sut::TableId id) const { return NumberOf(seed_, IdKind::kTable, id); }
 
 std::optional<uint32_t> PlanIds::ObjectNumber(sut::TabletId id) const {
-  if (id == sut::kMasterTablet) return check::kMasterObject;
-  const std::optional<uint32_t> object = NumberOf(seed_, IdKind::kTablet, id);
-  return object.has_value() && *object < object_count_ ? object : std::nullopt;
+  const PlannedTablet* tablet = Find(id);
+  return tablet == nullptr ? std::nullopt : std::optional(tablet->objects.first);
 }
 
 std::optional<uint32_t> PlanIds::SnapshotNumber(sut::SnapshotId id) const {
-  return NumberOf(seed_, IdKind::kSnapshot, id);
+  constexpr uint32_t kBillion = 1'000'000'000;
+  const std::optional<uint32_t> number = NumberOf(seed_, IdKind::kSnapshot, id);
+  return number || !has_schedules_ ? number : 3 * kBillion + static_cast<uint32_t>(id.lo % kBillion);
 }
 
 std::optional<uint32_t> PlanIds::RestorationNumber(sut::RestorationId id) const {
@@ -66,5 +99,13 @@ std::optional<uint32_t> PlanIds::RestorationNumber(sut::RestorationId id) const 
 }
 
 std::optional<uint32_t> PlanIds::SessionNumber(sut::ClientId id) const { return NumberOf(seed_, IdKind::kSession, id); }
+
+sut::ScheduleId PlanIds::Schedule(uint32_t number) const {
+  return Make<sut::ScheduleId>(seed_, IdKind::kSchedule, number);
+}
+
+std::optional<uint32_t> PlanIds::ScheduleNumber(sut::ScheduleId id) const {
+  return NumberOf(seed_, IdKind::kSchedule, id);
+}
 
 }  // namespace holdfast

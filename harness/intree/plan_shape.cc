@@ -8,6 +8,7 @@
 #include "harness/plan/tablet_map.h"
 #include "harness/plan/validate.h"
 #include "sut/base/bugs.h"
+#include "sut/tablet/partition.h"
 
 namespace holdfast {
 
@@ -40,6 +41,10 @@ absl::StatusOr<sut::NodeOptions> NodeOptionsOf(const plan::Plan& plan) {
   Take(from.tablet_call_timeout_us(), &options.tablet_call_timeout_us);
   Take(from.snapshot_timeout_us(), &options.snapshot_timeout_us);
   Take(from.attempt_timeout_us(), &options.attempt_timeout_us);
+  if (plan.shape().tablets_at_start() != 0) {
+    options.split_after_bytes = from.split_after_bytes();
+    options.split_hashes_min = sut::kHashSpace / plan.shape().tablets_per_table();
+  }
   for (const std::string& name : plan.bugs()) {
     const std::optional<sut::Bug> bug = sut::BugFromName(name);
     if (!bug.has_value()) return absl::InvalidArgumentError(absl::StrCat("no planted bug is named ", name));
@@ -59,6 +64,7 @@ std::vector<sut::NodeId> MasterMembers(const plan::Plan& plan) {
 int64_t RecoveryUsMaxOf(const plan::Plan& plan) {
   constexpr int64_t kBaseUs = 120'000'000;
   constexpr int64_t kRounds = 20;
+  constexpr int64_t kScheduledSnapshots = 8;  // Schedules of random plans keep about so many.
   constexpr int64_t kChunkUs = 5'000;
   constexpr int64_t kStoreBytes = 16'384;  // an almost empty store with its metadata
   const sut::NodeOptions options = NodeOptionsOf(plan).value_or(sut::NodeOptions());
@@ -67,12 +73,17 @@ int64_t RecoveryUsMaxOf(const plan::Plan& plan) {
   int64_t snapshots = 0;
   for (const plan::Step& step : plan.steps())
     snapshots += step.snapshot().has_create() || step.table().has_import_snapshot() ? 1 : 0;
+  if (plan::HasSchedules(plan)) snapshots += kScheduledSnapshots;
   const int64_t bytes = (static_cast<int64_t>(plan.ByteSizeLong()) + kStoreBytes) * (snapshots + 1);
   const int64_t chunks = bytes / static_cast<int64_t>(options.install_chunk_bytes);
   return kBaseUs + kRounds * rounds_us + options.snapshot_timeout_us + chunks * kChunkUs;
 }
 
 sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32_t table) {
+  return TableOf(plan, ids, table, TabletLines(ids));
+}
+
+sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32_t table, const TabletLines& lines) {
   sut::proto::TableInfo info;
   info.set_id(sut::Bytes(ids.Table(table)));
   info.set_keyspace("holdfast");
@@ -82,11 +93,13 @@ sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32
   const uint32_t tablets = plan.shape().tablets_per_table();
   for (uint32_t ordinal = 0; ordinal < tablets; ++ordinal) {
     const uint32_t object = table * tablets + ordinal;
-    const plan::HashRange range = map.RangeOf(table, ordinal);
+    const PlannedTablet& present = lines.Present(object);
+    if (present.objects.first != object) continue;
     sut::proto::TabletInfo* tablet = info.add_tablets();
-    tablet->set_id(sut::Bytes(ids.Tablet(object)));
-    tablet->set_hash_begin(range.begin);
-    tablet->set_hash_end(range.end);
+    tablet->set_id(sut::Bytes(present.id));
+    if (present.parent != nullptr) tablet->add_ancestors(sut::Bytes(present.parent->id));
+    tablet->set_hash_begin(map.RangeOf(table, ordinal).begin);
+    tablet->set_hash_end(map.RangeOf(table, ordinal + present.objects.count - 1).end);
     for (const uint32_t node : plan::NodesOfObject(plan, object)) {
       sut::proto::ReplicaInfo* replica = tablet->add_replicas();
       replica->set_node(node);

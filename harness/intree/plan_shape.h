@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "harness/intree/plan_ids.h"
+#include "harness/intree/tablet_lines.h"
 #include "harness/plan/plan.pb.h"
 #include "sut/proto/catalogue.pb.h"
 #include "sut/runtime/node_options.h"
@@ -26,6 +27,9 @@ std::vector<sut::NodeId> MasterMembers(const plan::Plan& plan);
 
 // A table as it is asked of the master: complete with ids, bounds and placement.
 sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32_t table);
+
+// Returns the same table with the tablets that splits have made by now, at the places of the first ones.
+sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32_t table, const TabletLines& lines);
 
 }  // namespace holdfast
 

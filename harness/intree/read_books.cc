@@ -48,6 +48,7 @@ bool TakeMarker(std::string_view rest, const std::string& value, const PlanIds& 
     case 'c':
       books->Close();
       return true;
+    case 'p':  // See ReadSeal.
     case 'h':  // shows in what restores bring back
       return true;
     default:
@@ -89,6 +90,13 @@ absl::StatusOr<Books> ReadBooks(const check::Rows& metadata, const PlanIds& ids)
     }
   }
   return books;
+}
+
+std::optional<check::LogPosition> ReadSeal(const check::Rows& metadata) {
+  const auto stored = metadata.find(sut::StoreKey(sut::KeySpace::kMarker, "p" + std::string(kIdBytes, '\0')));
+  sut::proto::SealMarker marker;
+  if (stored == metadata.end() || !Parse(stored->second, &marker)) return std::nullopt;
+  return check::LogPosition{marker.op().term(), marker.op().index()};
 }
 
 }  // namespace holdfast

@@ -5,6 +5,8 @@
 #ifndef HARNESS_INTREE_READ_BOOKS_H_
 #define HARNESS_INTREE_READ_BOOKS_H_
 
+#include <optional>
+
 #include "absl/status/statusor.h"
 #include "harness/check/books.h"
 #include "harness/check/inspection.h"
@@ -14,6 +16,9 @@ namespace holdfast {
 
 // DataLoss if something in there does not parse.
 absl::StatusOr<check::Books> ReadBooks(const check::Rows& metadata, const PlanIds& ids);
+
+// Returns the entry at which the tablet was split, if it was.
+std::optional<check::LogPosition> ReadSeal(const check::Rows& metadata);
 
 }  // namespace holdfast
 

@@ -51,6 +51,7 @@ history::Reason EndingReasonOf(Code code) {
     case sut::proto::NOT_LEADER:
     case sut::proto::UNAVAILABLE:
     case sut::proto::NOT_HOSTED:
+    case sut::proto::TABLET_SPLIT:
     case sut::proto::INDETERMINATE:
     case sut::proto::SCAN_EXPIRED:
       return Reason::kTryAgain;
@@ -59,14 +60,25 @@ history::Reason EndingReasonOf(Code code) {
   }
 }
 
-RefusalReason RefusalReasonOf(Code code) {
-  switch (code) {
+// The cluster has one code for all these reasons, and tells them apart by its words (sut/master/placement_check.cc).
+RefusalReason WhyNotComplete(const std::string& message) {
+  const auto says = [&message](const char* words) { return message.find(words) != std::string::npos; };
+  if (says(" is not there") || says(" is not what was exported")) return RefusalReason::kNotPlaced;
+  return says(" did not show ") || says(" were not looked at") ? RefusalReason::kNotShown : RefusalReason::kNotComplete;
+}
+
+RefusalReason RefusalReasonOf(const sut::proto::Reply& reply) {
+  switch (reply.code()) {
+    case sut::proto::HAS_SCHEDULE:
+      return RefusalReason::kHasSchedule;
+    case sut::proto::CHANGE_RUNNING:
+      return RefusalReason::kTabletsChange;
     case sut::proto::NOT_FOUND:
       return RefusalReason::kNotFound;
     case sut::proto::ALREADY_EXISTS:
       return RefusalReason::kAlreadyExists;
     case sut::proto::SNAPSHOT_NOT_COMPLETE:
-      return RefusalReason::kNotComplete;
+      return WhyNotComplete(reply.message());
     case sut::proto::SNAPSHOT_BEING_DELETED:
       return RefusalReason::kBeingDeleted;
     case sut::proto::SNAPSHOT_DELETED:
@@ -111,13 +123,27 @@ uint32_t SnapshotNumberOf(const std::string& bytes, const PlanIds& ids) {
   return id.ok() ? ids.SnapshotNumber(*id).value_or(kUnknownNumber) : kUnknownNumber;
 }
 
+uint32_t ScheduleNumberOf(const std::string& bytes, const PlanIds& ids) {
+  const auto id = sut::IdFromBytes<sut::ScheduleId>(bytes);
+  return id.ok() ? ids.ScheduleNumber(*id).value_or(kUnknownNumber) : kUnknownNumber;
+}
+
 void TakeSnapshotList(const sut::proto::Reply::SnapshotList& list, const PlanIds& ids, CatalogueResult* out) {
   for (const sut::proto::SnapshotInfo& info : list.snapshots()) {
     CatalogueOperation::Listed listed;
     listed.number = SnapshotNumberOf(info.id(), ids);
     listed.state = SnapshotStateOf(info.state());
-    out->snapshots.push_back(listed);
+    if (info.schedule().empty()) {
+      out->snapshots.push_back(listed);
+      continue;
+    }
+    // A snapshot that fails forgets where its creates stood.
+    const bool was_complete =
+        listed.state != CatalogueState::kCreating && !info.tablets().empty() && info.tablets(0).has_op();
+    out->scheduled.push_back({listed.number, ScheduleNumberOf(info.schedule(), ids), listed.state, was_complete});
   }
+  for (const sut::proto::ScheduleInfo& info : list.schedules())
+    out->schedules.push_back(ScheduleNumberOf(info.id(), ids));
   for (const sut::proto::RestorationInfo& info : list.restorations()) {
     const auto id = sut::IdFromBytes<sut::RestorationId>(info.id());
     CatalogueOperation::Listed listed;
@@ -181,6 +207,11 @@ CallResult CallResultOf(const std::vector<Kind>& kinds, const sut::CallResult& r
 
 sut::proto::Request RequestOf(const CatalogueCall& call, const PlanIds& ids) {
   sut::proto::Request request;
+  const auto set_rhythm = [&](auto* schedule) {
+    schedule->set_id(Bytes(ids.Schedule(call.schedule)));
+    schedule->set_interval_us(static_cast<uint64_t>(call.interval_us));
+    schedule->set_retention_us(static_cast<uint64_t>(call.retention_us));
+  };
   switch (call.kind) {
     case CatalogueOperation::Kind::kCreate: {
       auto* create = request.mutable_catalogue()->mutable_create_snapshot();
@@ -191,7 +222,8 @@ sut::proto::Request RequestOf(const CatalogueCall& call, const PlanIds& ids) {
     }
     case CatalogueOperation::Kind::kRestore: {
       auto* restore = request.mutable_catalogue()->mutable_restore_snapshot();
-      restore->set_snapshot(Bytes(ids.Snapshot(call.snapshot)));
+      if (call.schedule != 0) restore->set_schedule(Bytes(ids.Schedule(call.schedule)));
+      if (call.schedule == 0) restore->set_snapshot(Bytes(ids.Snapshot(call.snapshot)));
       restore->set_restoration(Bytes(ids.Restoration(call.restoration)));
       break;
     }
@@ -207,6 +239,18 @@ sut::proto::Request RequestOf(const CatalogueCall& call, const PlanIds& ids) {
     case CatalogueOperation::Kind::kListTables:
       request.mutable_list_tables()->set_dropped(true);
       break;
+    case CatalogueOperation::Kind::kCreateSchedule: {
+      auto* schedule = request.mutable_catalogue()->mutable_create_schedule()->mutable_schedule();
+      set_rhythm(schedule);
+      for (const uint32_t table : call.tables) schedule->add_tables(Bytes(ids.Table(table)));
+      break;
+    }
+    case CatalogueOperation::Kind::kChangeSchedule:
+      set_rhythm(request.mutable_catalogue()->mutable_edit_schedule());
+      break;
+    case CatalogueOperation::Kind::kDeleteSchedule:
+      request.mutable_catalogue()->mutable_delete_schedule()->set_id(Bytes(ids.Schedule(call.schedule)));
+      break;
     case CatalogueOperation::Kind::kImport:
       SUT_CHECK(false, "an import is asked of Backups");
   }
@@ -219,7 +263,7 @@ CatalogueResult CatalogueResultOf(const sut::CallResult& result, const PlanIds& 
   out.message = result.reply.message();
   out.log_index = result.reply.op().index();
   if (out.outcome != history::Outcome::kOk) {
-    out.refusal = RefusalReasonOf(result.reply.code());
+    out.refusal = RefusalReasonOf(result.reply);
     return out;
   }
   TakeSnapshotList(result.reply.snapshots(), ids, &out);

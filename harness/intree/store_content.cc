@@ -84,6 +84,8 @@ StoreContent ReadSnapshot(const sut::StorageSeam& seam, const std::string& direc
     if (const absl::Status added = at_cut.Add(key, value); !added.ok()) content.error = added.ToString();
   }
   sut::MergedRows merged(at_cut.changes(), [&](std::string_view key, std::string_view value) {
+    const sut::HashRange own{metadata->hash_begin(), metadata->hash_end()};
+    if (metadata->narrowed() && !own.contains(sut::PartitionHash(sut::RowUserKey(key)))) return;
     AddStoreRow(key, value, row_keys, &content);
   });
   for (const auto& [key, value] : *rows) {

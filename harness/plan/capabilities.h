@@ -38,6 +38,8 @@ enum class Ability : uint8_t {
   kChangeReplicas,  // also: replace a lost disk
   kDropTable,
   kImportSnapshot,
+  kSchedules,
+  kSplits,
   // The kinds of Workload.
   kTransactions,
   kCounters,
@@ -79,7 +81,7 @@ struct ProbeInfo {
   enum class Event : uint8_t { kOther, kLeaderElected, kLeaderSteppedDown, kStoreOpened };
   Event event = Event::kOther;  // counted in every run
   bool is_frequent = false;     // hit by every entry of a log: timelines leave it out
-  bool of_membership = false;   // hit only by changes of who is in a group
+  bool of_membership = false;   // hit only by changes of who is in a group, or by splits
 };
 
 // How a table is divided into tablets: each tablet owns a range of hashes.

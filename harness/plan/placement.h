@@ -17,8 +17,13 @@ namespace holdfast::plan {
 // each tablet. check::kMasterObject is the master's group.
 std::vector<uint32_t> NodesOfObject(const Plan& plan, uint32_t object);
 
+// Returns how many objects each tablet of the cluster holds before any split.
+uint32_t ObjectsPerFirstTablet(const Shape& shape);
+
 // The tables that a step of the plan drops.
 std::set<uint32_t> TablesDroppedBy(const Plan& plan);
+
+bool HasSchedules(const Plan& plan);
 
 }  // namespace holdfast::plan
 

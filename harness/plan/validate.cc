@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -73,6 +74,9 @@ std::optional<HeaderProblem> CheckShapeFor(const Capabilities& system, const Sha
     return HeaderProblem{"shape.tablets_per_table", absl::StrCat(shape.tablets_per_table(), " tablets a table; ",
                                                                  system.name, " does not divide its tables")};
   }
+  if (shape.tablets_at_start() != 0 && !system.can(Ability::kSplits)) {
+    return HeaderProblem{"shape.tablets_at_start", absl::StrCat("tablets of ", system.name, " do not split")};
+  }
   const uint32_t objects = shape.tables() * shape.tablets_per_table();
   if (objects > system.objects_max) {
     return HeaderProblem{"shape.tables",
@@ -105,6 +109,14 @@ std::optional<HeaderProblem> CheckShape(const Shape& shape) {
   if (!between(shape.tablets_per_table(), 16)) {
     return HeaderProblem{"shape.tablets_per_table",
                          absl::StrCat(shape.tablets_per_table(), " tablets a table; 1 to 16 are wanted")};
+  }
+  const uint32_t first = shape.tablets_at_start();
+  const bool are_halves = std::has_single_bit(first) && std::has_single_bit(shape.tablets_per_table()) &&
+                          first <= shape.tablets_per_table() && !shape.uneven_tables();
+  if (first != 0 && !are_halves) {
+    return HeaderProblem{"shape.tablets_at_start",
+                         absl::StrCat(first, " tablets can't split into ", shape.tablets_per_table(),
+                                      "; two rising powers of two are wanted, and no uneven tables")};
   }
   return std::nullopt;
 }

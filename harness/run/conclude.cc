@@ -105,8 +105,11 @@ Result Conclude(RunContext* run, bool keep_history) {
   const history::History history = run->recorder.Finish([run](uint32_t object, uint64_t index) {
     return run->judges.EffectAt(object, index).value_or(check::FoldEffect::kApplied) == check::FoldEffect::kApplied;
   });
-  const check::Opinion opinion = run->judges.OnEnd(
-      {.history = history, .catalogue = catalogue, .table_uses = run->recorder.table_uses(), .cut_short = cut_short});
+  const check::Opinion opinion = run->judges.OnEnd({.history = history,
+                                                    .catalogue = catalogue,
+                                                    .table_uses = run->recorder.table_uses(),
+                                                    .cut_short = cut_short,
+                                                    .clock_error_us = run->recorder.clock_error_us()});
   for (const std::string& note : opinion.notes) result.add_notes(note);
   for (const std::string& judge : run->judges.silent()) result.add_silent_judges(judge);
 

@@ -9,7 +9,9 @@ namespace holdfast::run {
 EarlierMoments::EarlierMoments(const plan::Plan& plan, history::Recorder* recorder)
     : recorder_(recorder),
       is_used_(std::ranges::any_of(plan.steps(),
-                                   [](const plan::Step& step) { return step.snapshot().restore().back_us() != 0; })),
+                                   [](const plan::Step& step) {
+                                     return step.snapshot().restore().back_us() != 0 || step.schedule().has_restore();
+                                   })),
       clocks_differ_(
           std::ranges::any_of(plan.steps(), [](const plan::Step& step) { return step.fault().has_clock(); })) {}
 
@@ -35,20 +37,25 @@ void EarlierMoments::OnEntry(uint32_t object, const check::LedgerEntry& entry) {
   }
 }
 
-std::optional<int64_t> EarlierMoments::Add(uint32_t restoration, int64_t time_us, uint32_t step) {
-  moments_[restoration] = {time_us, step};
+std::optional<int64_t> EarlierMoments::Add(uint32_t restoration, int64_t time_us, uint32_t step, bool by_schedule) {
+  moments_[restoration] = {time_us, step, by_schedule};
   if (clocks_differ_ || clock_error_us_ != 0) return std::nullopt;
   return EventsUntil(time_us) - 1;
 }
 
-history::OpId EarlierMoments::LastEntryBy(uint32_t object, uint32_t restoration) const {
+history::OpId EarlierMoments::LastEntryBy(uint32_t object, uint32_t restoration, int64_t event) const {
+  int64_t seen = 0;
+  for (const history::Operation& op : recorder_->history().operations) {
+    if (op.object == object && op.ok() && op.complete <= event) seen = std::max(seen, op.hint.index);
+  }
   history::OpId last;
   const auto time = restored_to_.find({object, restoration});
   const auto entries = entries_.find(object);
   if (time == restored_to_.end() || entries == entries_.end()) return last;
   for (const auto& [index, entry] : entries->second) {
     if (entry.first > time->second) break;
-    last = entry.second;
+    // The first entry of a term has no time. It lies before the moment if a read has seen it by then.
+    if (entry.first != 0 || entry.second.index <= seen || !last.known()) last = entry.second;
   }
   return last;
 }
@@ -70,13 +77,15 @@ void EarlierMoments::EnterSnapshots(const std::vector<Restore>& restores) {
     call.key = key;
     call.step = moment.step;
     if (!clocks_differ_) call.group = moment.step;
-    Entered snapshot{recorder_->Invoke(call), 0, restore.invoke};
+    // A schedule makes a snapshot after the call, and a slow clock may reach the moment only then.
+    const int64_t latest = moment.by_schedule ? std::min(restore.complete, recorder_->event_count()) : restore.invoke;
+    Entered snapshot{recorder_->Invoke(call), 0, latest};
     recorder_->Ok(snapshot.position, {});
     if (!clocks_differ_) {
       snapshot.after = std::max<int64_t>(0, EventsUntil(moment.time_us - clock_error_us_) - 1);
-      snapshot.before = std::min(restore.invoke, EventsUntil(moment.time_us + clock_error_us_));
+      snapshot.before = std::min(latest, EventsUntil(moment.time_us + clock_error_us_));
     }
-    const history::OpId last = LastEntryBy(restore.object, one.restoration);
+    const history::OpId last = LastEntryBy(restore.object, one.restoration, snapshot.after);
     if (last.known()) recorder_->SetHint(snapshot.position, last);
     entered.push_back(snapshot);
   }

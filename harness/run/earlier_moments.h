@@ -30,11 +30,16 @@ class EarlierMoments {
     clock_error_us_ = error_us;
   }
 
+  int64_t NowUs() const { return now_us_ ? now_us_() : 0; }
+  // Returns nullopt if the plan has faults of clocks.
+  std::optional<int64_t> clock_error_us() const {
+    return clocks_differ_ ? std::nullopt : std::optional(clock_error_us_);
+  }
   // Takes note of the time of the next event.
   void NoteTime();
   void OnEntry(uint32_t object, const check::LedgerEntry& entry);
   // A restore to this time is asked for. Returns the last event before that moment, if clocks tell it.
-  std::optional<int64_t> Add(uint32_t restoration, int64_t time_us, uint32_t step);
+  std::optional<int64_t> Add(uint32_t restoration, int64_t time_us, uint32_t step, bool by_schedule);
   bool contains(uint32_t restoration) const { return moments_.contains(restoration); }
   // The name of the snapshot that was taken at the moment of a restoration.
   static std::string SnapshotOf(uint32_t restoration);
@@ -51,11 +56,13 @@ class EarlierMoments {
   struct Moment {
     int64_t time_us = 0;  // of the cluster
     uint32_t step = 0;
+    bool by_schedule = false;
   };
   // Returns the number of events up to a time.
   int64_t EventsUntil(int64_t time_us) const;
-  // Returns the place of the last entry of an object by that moment; unknown if the log does not tell.
-  history::OpId LastEntryBy(uint32_t object, uint32_t restoration) const;
+  // Returns the place of the last entry of an object by that moment; unknown if the log does not tell. `event` is the
+  // last one before the moment.
+  history::OpId LastEntryBy(uint32_t object, uint32_t restoration, int64_t event) const;
 
   history::Recorder* const recorder_;
   const bool is_used_;        // the plan has restores to earlier moments

@@ -11,6 +11,7 @@
 #include "harness/cluster/network.h"
 #include "harness/cluster/probes.h"
 #include "harness/plan/damaged_nodes.h"
+#include "harness/plan/steps/plan_so_far.h"
 
 namespace holdfast::run {
 namespace {
@@ -289,6 +290,12 @@ bool FaultInjector::MayDamage(uint32_t node, uint32_t step) {
   if (damaged_.contains(node)) return true;
   if (!run_->plan.safety_only() && damaged_.size() >= plan::DamagedNodesMax(run_->plan.shape())) {
     run_->notes.Idle(step, "another node's disk is damaged already, and a group can't do without two");
+    return false;
+  }
+  const uint32_t masters = plan::MasterCount(run_->plan.shape());
+  const auto damaged_masters = std::ranges::count_if(damaged_, [masters](uint32_t other) { return other <= masters; });
+  if (!run_->plan.safety_only() && node <= masters && damaged_masters >= masters / 2) {
+    run_->notes.Idle(step, "the master's group can't do without this node");
     return false;
   }
   damaged_.insert(node);

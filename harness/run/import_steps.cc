@@ -49,6 +49,11 @@ void ImportSteps::CopyOut(const plan::TableOperation::Export& wanted) {
 
 // --- Import ----------------------------------------------------------------------------------------------------------
 
+ObjectRange ImportSteps::ObjectsWith(uint32_t object) const {
+  const Splits* splits = run_->cluster->splits();
+  return splits == nullptr ? ObjectRange{object, 1} : splits->ObjectsWith(object);
+}
+
 bool ImportSteps::Fits(const plan::TableOperation::Import& wanted) const {
   const Backups::Export& exported = backups_.Sound(wanted.number());
   if (!backups_.FileIsSound(wanted.number())) return false;
@@ -56,6 +61,9 @@ bool ImportSteps::Fits(const plan::TableOperation::Import& wanted) const {
     const uint32_t table = wanted.tables(static_cast<int>(i));
     for (uint32_t ordinal = 0; ordinal < TabletsPerTable(*run_); ++ordinal) {
       if (run_->map.RangeOf(exported.tables[i], ordinal) != run_->map.RangeOf(table, ordinal)) return false;
+      // A tablet can take a part of one directory, but not several.
+      const Backups::Part& part = exported.parts[i * TabletsPerTable(*run_) + ordinal];
+      if (ObjectsWith(table * TabletsPerTable(*run_) + ordinal).count > part.objects_in_files) return false;
     }
   }
   return true;
@@ -95,6 +103,8 @@ void ImportSteps::Import(const plan::Step& step, uint32_t number) {
       if (part.object == source) run_->recorder.OnImportContent(object, wanted.snapshot(), part.rows);
     }
   }
+  // The objects of one tablet have one directory, which is placed once.
+  std::erase_if(imported.sources, [this](const auto& part) { return ObjectsWith(part.first).first != part.first; });
   const uint64_t open = Track(run_, {text, number, import.session});
   backups->ImportSnapshot(
       import, [this, position, open, text, snapshot = wanted.snapshot()](const CatalogueResult& result) {
@@ -131,6 +141,10 @@ void ImportSteps::Place(uint32_t snapshot, const Backups::Export& from) {
       }
     }
   }
+  imported.was_placed_first =
+      IsPlaced(imported, false) && std::ranges::none_of(run_->recorder.catalogue(), [snapshot](const auto& op) {
+        return op.kind == check::CatalogueOperation::Kind::kRestore && op.snapshot == snapshot;
+      });
 }
 
 void ImportSteps::PlaceSound(uint32_t snapshot) {
@@ -168,6 +182,9 @@ void ImportSteps::OnRestored(uint32_t snapshot, RunRecorder::Position position, 
   if (found == imports_.end()) return;
   ImportedSnapshot& imported = found->second;
   run_->recorder.SetFits(position, imported.was_restored || IsPlaced(imported, true));
+  const bool are_disks_sound =
+      !AnyDiskDamaged(*run_) && run_->result.counters().disk_faults() == 0 && !run_->plan.safety_only();
+  if (imported.was_placed_first && are_disks_sound) run_->recorder.SetPlaced(position);
   if (result.outcome == history::Outcome::kOk) imported.was_restored = true;
 }
 

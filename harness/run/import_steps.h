@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "harness/cluster/catalogue.h"
+#include "harness/cluster/splits.h"
 #include "harness/plan/plan.pb.h"
 #include "harness/run/backup_store.h"
 #include "harness/run/run_context.h"
@@ -49,7 +50,8 @@ class ImportSteps {
     std::set<std::pair<uint32_t, uint32_t>> sound;  // (tablet, node) where the right directory was placed, whole
     // The same, but a death of the node cut the placing short: it may be there or not.
     std::set<std::pair<uint32_t, uint32_t>> perhaps;
-    bool was_restored = false;  // a restore was accepted, so the tablets have adopted it
+    bool was_restored = false;      // a restore was accepted, so the tablets have adopted it
+    bool was_placed_first = false;  // Everything was in its place before anybody asked for a restore.
   };
 
   void Export(const plan::Step& step, uint32_t number);
@@ -57,6 +59,7 @@ class ImportSteps {
   void Import(const plan::Step& step, uint32_t number);
   // Returns whether the tables can hold what the export contains, by the shape of the plan.
   bool Fits(const plan::TableOperation::Import& wanted) const;
+  ObjectRange ObjectsWith(uint32_t object) const;
   void Place(uint32_t snapshot, const Backups::Export& from);
   // Returns whether each directory of the import is placed. `perhaps` counts those that may be there or not.
   bool IsPlaced(const ImportedSnapshot& imported, bool perhaps) const;

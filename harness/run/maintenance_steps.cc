@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/cluster/maintenance.h"
+#include "harness/cluster/splits.h"
+#include "harness/plan/step_text.h"
 
 namespace holdfast::run {
 
@@ -34,6 +36,23 @@ void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t st
   const uint32_t object = maintenance.target().table() * TabletsPerTable(*run) + maintenance.target().tablet();
   const bool flushes = maintenance.kind() == plan::Maintenance::FLUSH;
   run->cluster->maintenance()->Maintain(*node, object, flushes ? Kind::kFlush : Kind::kCompact);
+}
+
+void SplitTablet(RunContext* run, const plan::Step& step, uint32_t number) {
+  Splits* const splits = run->cluster->splits();
+  if (!run->notes.Has(splits, "splits")) return;
+  const Splits::SplitRequest split{.object = step.split().table() * TabletsPerTable(*run) + step.split().tablet(),
+                                   .session = step.split().client(),
+                                   .deadline_us = run->cluster->NowUs() + kPatientUs,
+                                   .identity = step.salt()};
+  if (splits->ObjectsWith(split.object).count == 1) return run->notes.Idle(number, "the tablet was split already");
+  const uint64_t open = Track(run, {plan::StepText(step), number, split.session});
+  splits->SplitTablet(split, [run, open, number](const CatalogueResult& result) {
+    const std::string outcome = OutcomeText(result.outcome, result.message);
+    if (result.outcome == history::Outcome::kFail) run->notes.Idle(number, outcome);
+    EndInTimeline(run, run->open.at(open), outcome, absl::StrCat("  step ", number, " ended: ", outcome));
+    run->open.erase(open);
+  });
 }
 
 }  // namespace holdfast::run

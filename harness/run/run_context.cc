@@ -6,6 +6,7 @@
 #include "harness/cluster/backups.h"
 #include "harness/cluster/disks.h"
 #include "harness/cluster/replicas.h"
+#include "harness/plan/placement.h"
 
 namespace holdfast::run {
 namespace {
@@ -59,6 +60,11 @@ check::JudgePanel::Options JudgeOptions(const plan::Plan& plan, const plan::Capa
   options.has_contents = !system.contents.empty();
   options.has_consumers = system.consumers && plan.consumers() != plan::Plan::NO_CONSUMERS;
   options.has_driver = system.has_driver;
+  options.has_schedules = plan::HasSchedules(plan);
+  const auto moves = [](const plan::Step& step) { return step.has_membership() || step.fault().has_disk_loss(); };
+  options.tablets_change = plan.shape().tablets_at_start() != 0 || std::ranges::any_of(plan.steps(), moves);
+  const auto disturbs = [](const plan::Step& step) { return step.has_fault() || step.has_move(); };
+  options.is_undisturbed = system.deterministic && !plan.has_world() && std::ranges::none_of(plan.steps(), disturbs);
   return options;
 }
 

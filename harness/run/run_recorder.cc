@@ -119,7 +119,7 @@ std::vector<RunRecorder::Part> RunRecorder::InvokeParts(const CatalogueCall& ask
   std::vector<Part> parts;
   const uint32_t snapshot = asked.snapshot;
   const std::string key = asked.moment_us ? EarlierMoments::SnapshotOf(asked.restoration) : SnapshotKey(snapshot);
-  for (const uint32_t table : seen_.TablesOf(snapshot)) {
+  for (const uint32_t table : asked.schedule != 0 ? asked.tables : seen_.TablesOf(snapshot)) {
     for (uint32_t ordinal = 0; ordinal < tablets_per_table(); ++ordinal) {
       history::Call call;
       call.kind = kind;
@@ -182,6 +182,9 @@ RunRecorder::Position RunRecorder::InvokeCatalogue(const CatalogueCall& call, ui
   record.process = call.session;
   record.step = step;
   record.invoke = recorder_.NextEvent();
+  record.invoke_us = moments_.NowUs();
+  record.schedule = call.schedule;
+  if (call.schedule != 0) record.tables = call.tables;
   const Position position = catalogue_.size();
   switch (call.kind) {
     case CatalogueOperation::Kind::kCreate:
@@ -195,7 +198,9 @@ RunRecorder::Position RunRecorder::InvokeCatalogue(const CatalogueCall& call, ui
       record.restoration = call.restoration;
       snapshot_of_[record.restoration] = record.snapshot;
       if (call.moment_us) {
-        record.moment = moments_.Add(record.restoration, *call.moment_us, step).value_or(history::kPending);
+        record.moment_us = *call.moment_us;
+        record.moment =
+            moments_.Add(record.restoration, *call.moment_us, step, call.schedule != 0).value_or(history::kPending);
       }
       restores_[record.restoration] = InvokeParts(call, step, Kind::kRestore);
       break;
@@ -213,6 +218,12 @@ RunRecorder::Position RunRecorder::InvokeCatalogue(const CatalogueCall& call, ui
       record.table = call.tables.front();
       seen_.OnDropAsked(record.table);
       break;
+    case CatalogueOperation::Kind::kCreateSchedule:
+    case CatalogueOperation::Kind::kChangeSchedule:
+      record.interval_us = call.interval_us;
+      record.retention_us = call.retention_us;
+      break;
+    case CatalogueOperation::Kind::kDeleteSchedule:
     case CatalogueOperation::Kind::kList:
     case CatalogueOperation::Kind::kListTables:
     case CatalogueOperation::Kind::kImport:
@@ -234,6 +245,7 @@ void RunRecorder::CompleteCatalogue(Position position, const CatalogueResult& re
     return;
   }
   record.complete = recorder_.NextEvent();
+  record.complete_us = moments_.NowUs();
   record.log_index = result.log_index;
   const bool refused = result.outcome == history::Outcome::kFail;
   record.outcome = result.outcome;
@@ -264,6 +276,8 @@ void RunRecorder::CompleteCatalogue(Position position, const CatalogueResult& re
       if (refused) return;
       record.snapshots = result.snapshots;
       record.restorations = result.restorations;
+      record.schedules = result.schedules;
+      record.scheduled = result.scheduled;
       return OnList(record);
     case CatalogueOperation::Kind::kListTables:
       if (refused) return;
@@ -272,6 +286,9 @@ void RunRecorder::CompleteCatalogue(Position position, const CatalogueResult& re
       return;
     case CatalogueOperation::Kind::kImport:
     case CatalogueOperation::Kind::kDropTable:
+    case CatalogueOperation::Kind::kCreateSchedule:
+    case CatalogueOperation::Kind::kChangeSchedule:
+    case CatalogueOperation::Kind::kDeleteSchedule:
       return;
   }
 }

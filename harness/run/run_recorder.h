@@ -54,6 +54,8 @@ class RunRecorder {
   // The cluster's time, and how far the clocks of its nodes may be from it. Needed for restores to earlier moments.
   void set_clock(std::function<int64_t()> now_us, int64_t error_us) { moments_.set_clock(std::move(now_us), error_us); }
 
+  std::optional<int64_t> clock_error_us() const { return moments_.clock_error_us(); }
+
   using Position = history::Recorder::Position;
   // `step`: the number of the plan's step that the call comes from; 0: the run itself. Also below.
   Position InvokeClient(const Call& call, uint32_t step, uint32_t group = 0);
@@ -75,6 +77,7 @@ class RunRecorder {
   Position InvokeImport(const CatalogueCall& call, uint32_t step, bool fits);
   // Whether what a restore of an import needs was in its place.
   void SetFits(Position position, bool fits) { catalogue_[position].fits = fits; }
+  void SetPlaced(Position position) { catalogue_[position].was_placed = true; }
   // What an import's part is to be on a tablet.
   void OnImportContent(uint32_t object, uint32_t snapshot, const check::Rows& rows) {
     contents_[{object, snapshot}] = rows;

@@ -81,6 +81,7 @@ Runner::Runner(const plan::Plan& plan, const plan::Capabilities& system, RunnerO
             imports_.OnRestored(snapshot, position, result);
           },
           &workloads_),
+      schedules_(&run_, &snapshots_),
       tables_(&run_),
       membership_(&run_),
       faults_(&run_, [this](const fault::DiskLoss& loss, uint32_t step) { return membership_.LoseDisk(loss, step); }),
@@ -192,7 +193,7 @@ void Runner::Heal() {
   recovery_.WaitForAgreement(deadline_us);
   const bool serves = has_ended && recovery_.WaitUntilServed(deadline_us);
   workloads_.End();
-  recovery_.Judge(serves && recovery_.WaitForAll(deadline_us));
+  recovery_.Judge(serves && schedules_.End(deadline_us) && recovery_.WaitForAll(deadline_us));
   recovery_.WaitForAgreement(deadline_us);
   if (!IsStopped(run_)) Inspect(&run_, "after heal");
   workloads_.Judge();
@@ -225,6 +226,10 @@ void Runner::CarryOut(const plan::Step& step, uint32_t number) {
                                  .step = number,
                                  .deadline_us = run_.cluster->NowUs() + kPatientUs,
                                  .identity = step.salt()});
+    case plan::Step::kSchedule:
+      return schedules_.Execute(step, number);
+    case plan::Step::kSplit:
+      return SplitTablet(&run_, step, number);
     case plan::Step::kFault:
       return faults_.Strike(step, number);
     case plan::Step::kMove:

@@ -31,6 +31,7 @@
 #include "harness/run/recovery_wait.h"
 #include "harness/run/result.pb.h"
 #include "harness/run/run_context.h"
+#include "harness/run/schedule_steps.h"
 #include "harness/run/snapshot_steps.h"
 #include "harness/run/table_scan_steps.h"
 #include "harness/run/table_steps.h"
@@ -119,6 +120,7 @@ class Runner : public ClusterObserver {
   WorkloadSteps workloads_;
   ImportSteps imports_;
   SnapshotSteps snapshots_;
+  ScheduleSteps schedules_;
   TableSteps tables_;
   MembershipSteps membership_;
   FaultInjector faults_;

@@ -31,6 +31,7 @@ GroupWatch::Group& GroupWatch::GroupOf(sut::TabletId tablet) {
   if (group == nullptr) {
     group = std::make_unique<Group>();
     group->object = ids_.ObjectNumber(tablet).value_or(kUnknownNumber - 1);
+    group->awaits_beginning = ids_.Find(tablet) != nullptr && ids_.Find(tablet)->parent != nullptr;
   }
   return *group;
 }
@@ -63,6 +64,7 @@ void GroupWatch::OnEvent(SimNode& node) {
                       .persisted = status.persisted};
     if (std::exchange(*last++, now) == now) continue;
     Group& group = GroupOf(tablet);
+    if (std::exchange(group.awaits_beginning, false)) group.invariants.BeginAt(status.start);
     const auto violation = group.invariants.Observe(replica->replica(), node.incarnation(), replica->raft());
     if (violation.has_value()) ReportViolation(group, node, *violation);
     CheckPromises(node, *replica, group, {});

@@ -49,13 +49,11 @@ class GroupWatch {
   // The node was inspected. `differences`: see InspectNode.
   void OnInspected(const SimNode& node, std::vector<std::string> differences);
 
-  // Returns the number of the object, or a number that no object has. Remembers it, since this is asked for each entry.
-  uint32_t ObjectOf(sut::TabletId tablet) { return GroupOf(tablet).object; }
-
  private:
   // This collects what is known of one group over the whole run.
   struct Group {
     uint32_t object = 0;
+    bool awaits_beginning = false;  // It is the child of a split, and no replica of it was seen yet.
     sut::raft::RaftInvariants invariants{{.new_voter_lag_max = sut::GroupChanges::kNewVoterLagMax}};
     std::map<uint32_t, DurablePromises> promises;  // by node
     bool violated = false;                         // reported once

@@ -75,7 +75,7 @@ SimCluster::SimCluster(const plan::Plan& plan, const sut::NodeOptions& node_opti
                 .straggler_us = static_cast<int64_t>(plan.world().straggler_us())},
                &queue_, this),
       clients_(ClientOptions(plan, node_options), ids_, &queue_, &network_),
-      groups_(plan_, ids_, &nodes_),
+      groups_(plan_, ids_, &lines_, &nodes_),
       faults_(&nodes_, &network_),
       crashes_(&nodes_, &queue_),
       watch_(ids_, &queue_, observer) {
@@ -145,7 +145,7 @@ void SimCluster::Abandon(uint32_t session) {
 void SimCluster::SendMaintenance(uint32_t node, uint32_t object, const sut::proto::Maintenance& maintenance) {
   sut::proto::Envelope envelope;
   envelope.set_from_node(kAdminAddress.value);
-  envelope.mutable_request()->set_tablet(sut::Bytes(ids_.Tablet(object)));
+  envelope.mutable_request()->set_tablet(sut::Bytes(lines_.Present(object).id));
   *envelope.mutable_request()->mutable_maintenance() = maintenance;
   std::string bytes = envelope.SerializeAsString();
   sut::AddChecksum(&bytes);
@@ -159,6 +159,20 @@ void SimCluster::Deliver(sut::NodeId to, std::string envelope) {
   } else if (to.value >= 1 && to.value <= nodes_.size()) {
     nodes_[to.value - 1]->Receive(envelope);
   }
+}
+
+void SimCluster::DeliverDamaged(sut::NodeId to, std::string envelope) {
+  const SimNode* node = IsUp(to.value) ? nodes_[to.value - 1].get() : nullptr;
+  if (node == nullptr || node->node() == nullptr) return Deliver(to, std::move(envelope));
+  const uint64_t dropped = node->node()->damaged_messages();
+  const size_t bytes = envelope.size();
+  Deliver(to, std::move(envelope));
+  if (!node->is_up() || node->node()->damaged_messages() > dropped) return;
+  observer_->OnViolation({.checker = "node",
+                          .invariant = "",
+                          .summary = absl::StrCat(node->Name(), " accepted a damaged message"),
+                          .evidence = {absl::StrCat("the network had changed some of its ", bytes,
+                                                    " bytes, and the node did not count it as dropped")}});
 }
 
 // --- The life of nodes -----------------------------------------------------------------------------------------------
@@ -217,10 +231,6 @@ void SimCluster::OnNodeFatal(SimNode& node, const std::string& reason) {
 
 // --- What nodes apply ------------------------------------------------------------------------------------------------
 
-check::ReplicaName SimCluster::NameOf(const SimNode& node, sut::TabletId tablet) {
-  return {.tablet = watch_.ObjectOf(tablet), .node = node.id().value, .incarnation = node.incarnation()};
-}
-
 void SimCluster::OnNodeProbe(SimNode& node, sut::Probe probe, sut::TabletId tablet) {
   observer_->OnProbe(node.id().value, static_cast<uint32_t>(probe),
                      tablet.is_nil() ? std::nullopt : ids_.ObjectNumber(tablet));
@@ -228,21 +238,21 @@ void SimCluster::OnNodeProbe(SimNode& node, sut::Probe probe, sut::TabletId tabl
 }
 
 void SimCluster::OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::OpId applied) {
-  observer_->OnRecovered(NameOf(node, tablet), ToLogPosition(applied));
+  lines_.OnRecovered(LifeOf(node), tablet, applied, observer_);
 }
 
 void SimCluster::OnNodeBegun(SimNode& node, const sut::ApplyObserver::Applied& applied) {
   watch_.OnBegun(node, applied);
-  observer_->OnBegun(NameOf(node, applied.tablet), LedgerEntryOf(applied, ids_));
+  lines_.OnEntry(LifeOf(node), applied, TabletLines::Stage::kBegun, observer_);
 }
 
 void SimCluster::OnNodeApplied(SimNode& node, const sut::ApplyObserver::Applied& applied) {
-  observer_->OnApplied(NameOf(node, applied.tablet), LedgerEntryOf(applied, ids_));
+  lines_.OnEntry(LifeOf(node), applied, TabletLines::Stage::kApplied, observer_);
   watch_.OnApplied(node, applied);
 }
 
 void SimCluster::OnNodeInstalled(SimNode& node, sut::TabletId tablet, sut::OpId op) {
-  observer_->OnInstalled(NameOf(node, tablet), ToLogPosition(op));
+  lines_.OnInstalled(LifeOf(node), tablet, op, observer_);
 }
 
 // --- Disks -----------------------------------------------------------------------------------------------------------

@@ -129,8 +129,9 @@ class SimCluster final : public IntreeCluster,
   void OnNodeFatal(SimNode& node, const std::string& reason) override;
   // --- NetworkSink
   void Deliver(sut::NodeId to, std::string envelope) override;
+  void DeliverDamaged(sut::NodeId to, std::string envelope) override;
 
-  check::ReplicaName NameOf(const SimNode& node, sut::TabletId tablet);
+  static NodeLife LifeOf(const SimNode& node) { return {node.id().value, node.incarnation()}; }
   std::string PathOf(const SnapshotPlace& place) const;
 
   ClusterObserver* const observer_;

@@ -6,13 +6,14 @@
 #include "harness/check/inspection.h"
 #include "harness/plan/placement.h"
 #include "sut/master/catalogue_state.h"
+#include "sut/master/split_rules.h"
 #include "sut/node/node.h"
 #include "sut/tablet/replica.h"
 
 namespace holdfast::sim {
 
-SimGroups::SimGroups(const plan::Plan& plan, const PlanIds& ids, const Nodes* nodes)
-    : ids_(ids), nodes_(*nodes), dropped_tables_(plan::TablesDroppedBy(plan)) {
+SimGroups::SimGroups(const plan::Plan& plan, const PlanIds& ids, const TabletLines* lines, const Nodes* nodes)
+    : ids_(ids), lines_(*lines), nodes_(*nodes), dropped_tables_(plan::TablesDroppedBy(plan)) {
   for (uint32_t object = 0; object < ids_.object_count(); ++object) {
     nodes_of_object_.push_back(plan::NodesOfObject(plan, object));
   }
@@ -26,7 +27,7 @@ const std::vector<uint32_t>& SimGroups::FirstNodesOf(uint32_t object) const {
 const sut::Replica* SimGroups::ReplicaAt(uint32_t node, uint32_t object) const {
   const sut::Node* running = nodes_[node - 1]->node();
   if (running == nullptr) return nullptr;
-  const auto found = running->replicas().find(ids_.Tablet(object));
+  const auto found = running->replicas().find(lines_.Present(object).id);
   return found == running->replicas().end() ? nullptr : found->second;
 }
 
@@ -64,7 +65,7 @@ std::vector<uint32_t> SimGroups::MembersOf(uint32_t object) const {
 std::vector<uint32_t> SimGroups::PlacesOf(uint32_t object) const {
   const sut::CatalogueState* catalogue = Catalogue();
   const sut::proto::TabletInfo* tablet =
-      catalogue == nullptr ? nullptr : sut::FindTablet(*catalogue, ids_.Tablet(object));
+      catalogue == nullptr ? nullptr : sut::FindTablet(*catalogue, lines_.Present(object).id);
   if (tablet == nullptr) return MembersOf(object);
   std::set<uint32_t> members;
   for (const auto& replica : tablet->replicas()) {
@@ -86,9 +87,23 @@ const sut::CatalogueState* SimGroups::Catalogue() const {
   return latest;
 }
 
+std::optional<uint32_t> SimGroups::NodeInSplit() const {
+  const sut::CatalogueState* catalogue = ids_.has_splits() ? Catalogue() : nullptr;
+  if (catalogue == nullptr) return std::nullopt;
+  const std::set<uint32_t> awaited = sut::rules::NodesAwaitedBySplits(*catalogue);
+  const auto is_forgotten = [catalogue](const auto& hosted) {
+    return hosted.second->markers().sealed() && sut::FindTablet(*catalogue, hosted.first) == nullptr;
+  };
+  for (const auto& node : nodes_) {
+    const bool keeps_parent = node->node() != nullptr && std::ranges::any_of(node->node()->replicas(), is_forgotten);
+    if (!node->disk_damaged() && (keeps_parent || awaited.contains(node->id().value))) return node->id().value;
+  }
+  return std::nullopt;
+}
+
 bool SimGroups::AreChanging() const {
   const sut::CatalogueState* catalogue = Catalogue();
-  if (catalogue == nullptr) return true;
+  if (catalogue == nullptr || NodeInSplit()) return true;
   for (const auto& [id, table] : catalogue->tables) {
     for (const auto& tablet : table.tablets()) {
       for (const auto& replica : tablet.replicas()) {
@@ -116,7 +131,11 @@ std::vector<std::string> SimGroups::WhyNotQuiet() const {
   }
   for (uint32_t object = 0; object < ids_.object_count(); ++object) IsQuiet(object, &reasons);
   IsQuiet(check::kMasterObject, &reasons);
-  if (AreChanging()) reasons.push_back("the catalogue asks for a change of a group that is not made");
+  if (const auto node = NodeInSplit()) {
+    reasons.push_back(absl::StrCat("node ", *node, " has not done its part of a split"));
+  } else if (AreChanging()) {
+    reasons.push_back("the catalogue asks for a change of a group that is not made");
+  }
   return reasons;
 }
 
@@ -157,7 +176,7 @@ bool SimGroups::IsQuiet(uint32_t object, std::vector<std::string>* reasons) cons
       disturb("node ", node, " has applied ", replica->applied().index.value, " of ", leader.commit.value,
               replica->out_of_service() ? ", out of service" : "", replica->in_barrier() ? ", in a barrier" : "");
     } else if (!replica->idle()) {
-      disturb("node ", node, " is busy", replica->in_barrier() ? " in a barrier" : "");
+      disturb("node ", node, " is busy with ", std::string(replica->busy_with()));
     }
   }
   return quiet;

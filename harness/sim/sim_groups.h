@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "harness/intree/plan_ids.h"
+#include "harness/intree/tablet_lines.h"
 #include "harness/plan/plan.pb.h"
 #include "harness/sim/sim_node.h"
 
@@ -26,8 +27,8 @@ namespace holdfast::sim {
 class SimGroups {
  public:
   using Nodes = std::vector<std::unique_ptr<SimNode>>;
-  // The nodes outlive this object.
-  SimGroups(const plan::Plan& plan, const PlanIds& ids, const Nodes* nodes);
+  // The lines and the nodes outlive this object.
+  SimGroups(const plan::Plan& plan, const PlanIds& ids, const TabletLines* lines, const Nodes* nodes);
 
   // Returns null if that node is down or does not host the object.
   const sut::Replica* ReplicaAt(uint32_t node, uint32_t object) const;
@@ -39,7 +40,7 @@ class SimGroups {
   // Returns the nodes that hold a replica according to the catalogue. A leader that was cut off knows only the members
   // from before, and there may be no leader.
   std::vector<uint32_t> PlacesOf(uint32_t object) const;
-  // Returns whether the catalogue asks for a change of a group that is not complete.
+  // Returns whether the catalogue asks for a change of a group, or for a split, that is not complete.
   bool AreChanging() const;
 
   // See Replicas::IsQuiet.
@@ -53,10 +54,14 @@ class SimGroups {
   // Returns whether the plan drops the object's table and no node hosts it any more. All of its nodes must be up,
   // except for those with a damaged disk.
   bool IsGone(uint32_t object) const;
+  // Returns a node with a sound disk that has not done its part of a split, or keeps a parent that the catalogue has
+  // forgotten.
+  std::optional<uint32_t> NodeInSplit() const;
   // Adds the reasons to `reasons`, if that is not null.
   bool IsQuiet(uint32_t object, std::vector<std::string>* reasons) const;
 
   const PlanIds ids_;
+  const TabletLines& lines_;
   const Nodes& nodes_;
   const std::set<uint32_t> dropped_tables_;             // that the plan drops at some time
   std::vector<std::vector<uint32_t>> nodes_of_object_;  // at the start; those of the master come last

@@ -14,6 +14,7 @@
 #include "harness/intree/catalogue_difference.h"
 #include "harness/intree/disk_inspection.h"
 #include "harness/intree/ledger_entry.h"
+#include "harness/intree/tablet_lines.h"
 #include "sut/master/catalogue.h"
 #include "sut/node/node.h"
 #include "sut/tablet/replica.h"
@@ -93,10 +94,12 @@ NodeInspection InspectNode(const SimNode& node, const PlanIds& ids, DiskReader* 
   if (node.node() == nullptr) return InspectStoppedNode({SimNode::root(), node.id()}, life, ids, reader);
   NodeInspection inspection;
   std::set<sut::TabletId> hosted;
+  std::vector<std::pair<sut::TabletId, ReplicaInspection>> tablets;
   for (const auto& [tablet, replica] : node.node()->replicas()) {
-    inspection.replicas.push_back(InspectRunning(life, *replica, ids, reader, differences));
+    tablets.emplace_back(tablet, InspectRunning(life, *replica, ids, reader, differences));
     hosted.insert(tablet);
   }
+  inspection.replicas = ByObject(std::move(tablets), ids);
   inspection.left_overs = FindLeftOvers({SimNode::root(), node.id()}, life, hosted, ids, reader);
   return inspection;
 }
@@ -104,10 +107,17 @@ NodeInspection InspectNode(const SimNode& node, const PlanIds& ids, DiskReader* 
 std::optional<ReplicaInspection> InspectReplica(const SimNode& node, uint32_t object, const PlanIds& ids,
                                                 DiskReader* reader, std::vector<std::string>* differences) {
   if (node.node() == nullptr) return std::nullopt;
-  const auto& replicas = node.node()->replicas();
-  const auto replica = replicas.find(object == check::kMasterObject ? sut::kMasterTablet : ids.Tablet(object));
-  if (replica == replicas.end()) return std::nullopt;
-  return InspectRunning({node.id().value, node.incarnation()}, *replica->second, ids, reader, differences);
+  std::vector<std::pair<sut::TabletId, ReplicaInspection>> line;
+  for (const auto& [tablet, replica] : node.node()->replicas()) {
+    const PlannedTablet* planned = ids.Find(tablet);
+    if (planned == nullptr || !planned->objects.contains(object)) continue;
+    line.emplace_back(tablet,
+                      InspectRunning({node.id().value, node.incarnation()}, *replica, ids, reader, differences));
+  }
+  for (ReplicaInspection& part : ByObject(std::move(line), ids)) {
+    if (part.replica.tablet == object) return std::move(part);
+  }
+  return std::nullopt;
 }
 
 }  // namespace holdfast::sim

@@ -69,7 +69,8 @@ void SimNetwork::Send(Link link, sut::LogicalIdentity identity, std::string enve
     ScheduleCopy(link, identity, queue_->now_us() + delay_us + StraggleUs(Derive(draw, Draw::kStraggle)), envelope);
   }
   const uint64_t damage_draw = Derive(draw, Draw::kDamage);
-  if (Strikes(damage_draw, rule.damage_permille)) {
+  const bool is_damaged = Strikes(damage_draw, rule.damage_permille);
+  if (is_damaged) {
     ++counters_.damaged;
     Damage(sut::MixBits(damage_draw), &envelope);
   }
@@ -78,12 +79,12 @@ void SimNetwork::Send(Link link, sut::LogicalIdentity identity, std::string enve
   if (Strikes(reorder_draw, rule.reorder_permille)) {
     ++counters_.reordered;
     const int64_t factor = 3 + static_cast<int64_t>(reorder_draw % 8);
-    ScheduleCopy(link, identity, queue_->now_us() + factor * delay_us, std::move(envelope));
+    ScheduleCopy(link, identity, queue_->now_us() + factor * delay_us, std::move(envelope), is_damaged);
     return;
   }
   int64_t& last_arrival_us = last_arrival_us_[link_hash];
   last_arrival_us = std::max(last_arrival_us, queue_->now_us() + delay_us);
-  ScheduleCopy(link, identity, last_arrival_us, std::move(envelope));
+  ScheduleCopy(link, identity, last_arrival_us, std::move(envelope), is_damaged);
 }
 
 void SimNetwork::Impose(uint64_t id, const faults::Links& links, const faults::LinkRule& rule) {
@@ -160,16 +161,17 @@ faults::LinkRule SimNetwork::RuleFor(Link link) const {
   return together;
 }
 
-void SimNetwork::ScheduleCopy(Link link, sut::LogicalIdentity identity, int64_t arrival_us, std::string envelope) {
+void SimNetwork::ScheduleCopy(Link link, sut::LogicalIdentity identity, int64_t arrival_us, std::string envelope,
+                              bool is_damaged) {
   // Whoever lives under that address when it arrives receives it, as a datagram would be.
   const EventQueue::Owner owner = {link.to.value >= kFirstClientAddress ? EventQueue::kNobody : link.to.value,
                                    EventQueue::kAnyIncarnation, link.from.value};
-  queue_->Schedule(arrival_us, owner, [this, link, identity, envelope = std::move(envelope)]() mutable {
-    Arrive(link, identity, std::move(envelope));
+  queue_->Schedule(arrival_us, owner, [this, link, identity, is_damaged, envelope = std::move(envelope)]() mutable {
+    Arrive(link, identity, std::move(envelope), is_damaged);
   });
 }
 
-void SimNetwork::Arrive(Link link, sut::LogicalIdentity identity, std::string envelope) {
+void SimNetwork::Arrive(Link link, sut::LogicalIdentity identity, std::string envelope, bool is_damaged) {
   if (link.from != link.to && IsCut(link)) {
     ++counters_.cut;
     return;
@@ -177,7 +179,7 @@ void SimNetwork::Arrive(Link link, sut::LogicalIdentity identity, std::string en
   ++counters_.delivered;
   digest_ = sut::Mix({digest_, static_cast<uint64_t>(queue_->now_us()), uint64_t{link.from.value} << 32 | link.to.value,
                       identity.hash});
-  sink_->Deliver(link.to, std::move(envelope));
+  is_damaged ? sink_->DeliverDamaged(link.to, std::move(envelope)) : sink_->Deliver(link.to, std::move(envelope));
 }
 
 }  // namespace holdfast::sim

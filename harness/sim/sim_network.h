@@ -55,6 +55,8 @@ class NetworkSink {
  public:
   virtual ~NetworkSink() = default;
   virtual void Deliver(sut::NodeId to, std::string envelope) = 0;
+  // The network has changed bytes of this message.
+  virtual void DeliverDamaged(sut::NodeId to, std::string envelope) { Deliver(to, std::move(envelope)); }
 };
 
 class SimNetwork {
@@ -108,8 +110,9 @@ class SimNetwork {
   int64_t StraggleUs(uint64_t draw) const;
   // All rules for the link together, but for its cuts.
   faults::LinkRule RuleFor(Link link) const;
-  void ScheduleCopy(Link link, sut::LogicalIdentity identity, int64_t arrival_us, std::string envelope);
-  void Arrive(Link link, sut::LogicalIdentity identity, std::string envelope);
+  void ScheduleCopy(Link link, sut::LogicalIdentity identity, int64_t arrival_us, std::string envelope,
+                    bool is_damaged = false);
+  void Arrive(Link link, sut::LogicalIdentity identity, std::string envelope, bool is_damaged);
 
   Options options_;
   EventQueue* const queue_;

@@ -225,6 +225,8 @@ bool DiskDraft::MayDamage() {
   if (!draft_->swarm().has(Kind::kDiskDamage) || DamagedNodesMax(draft_->shape()) == 0) return false;
   if (damaged_node_ == 0)
     damaged_node_ = 1 + static_cast<uint32_t>(draft_->random()->NextBelow(draft_->shape().nodes()));
+  if (damaged_node_ == 1 && draft_->shape().masters() == 1)
+    damaged_node_ = 2;  // Nothing can stand in for an only master.
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/plan/generate/fit_profile.h"
+#include "harness/plan/generate/split_draft.h"
 #include "sut/base/check.h"
 
 namespace holdfast::plan {
@@ -60,6 +61,7 @@ Plan DrawHeader(uint64_t seed, const Profile& profile, sut::Prng* random) {
   if (profile.uneven_permille > 0 && random->NextBelow(1000) < profile.uneven_permille) {
     plan.mutable_shape()->set_uneven_tables(true);
   }
+  if (sut::Mix({seed, 0x73706c69}) % 1000 < profile.split_permille) MakeSplittable(random, plan.mutable_shape());
   return plan;
 }
 
@@ -167,6 +169,7 @@ void Draft::Flush(uint64_t at_us, const fault::Target& replica) {
 
 void Draft::MoveLeader(uint64_t at_us, bool master) {
   if (!swarm_.has(Kind::kLeaderMove) || shape().replication_factor() == 1) return;
+  if (master && shape().masters() == 1) return;
   LeaderMove* move = Add(at_us)->mutable_move();
   const TabletRef tablet = AnyTablet();
   move->set_master(master);
@@ -236,6 +239,22 @@ Step* Draft::AddWhen(uint64_t at_us, ProbeNames probes) {
   if (!Chance(600)) when->set_nth(static_cast<uint32_t>(Between(2, 6)));
   if (Chance(350)) *when->mutable_target() = Chance(500) ? Leader(AnyTablet()) : Follower(AnyTablet());
   return step;
+}
+
+std::vector<uint64_t> Draft::TimesOf(const std::function<bool(const Step&)>& matches) const {
+  std::vector<uint64_t> times_us;
+  for (const Event& event : events_) {
+    if (matches(event.step)) times_us.push_back(event.at_us);
+  }
+  return times_us;
+}
+
+uint64_t Draft::NearAny(const std::function<bool(const Step&)>& matches) {
+  const std::vector<uint64_t> times_us = TimesOf(matches);
+  if (times_us.empty()) return Between(0, duration_us_);
+  const uint64_t at_us = times_us[random_.NextBelow(times_us.size())];
+  const uint64_t reach_us = (Chance(500) ? 30 : 400) * kMillisecond;
+  return Between(at_us - std::min(at_us, reach_us), at_us + reach_us);
 }
 
 Plan Draft::Finish() {

@@ -9,6 +9,7 @@
 #define HARNESS_PLAN_GENERATE_DRAFT_H_
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "harness/plan/capabilities.h"
@@ -92,6 +93,10 @@ class Draft {
   const Counts& counts() const { return counts_; }
   Counts* mutable_counts() { return &counts_; }
   Step* Add(uint64_t at_us);
+  // Returns when the steps are due that match, in the order in which they were added.
+  std::vector<uint64_t> TimesOf(const std::function<bool(const Step&)>& matches) const;
+  // Returns a time shortly before or after one of them, or any time if there is none.
+  uint64_t NearAny(const std::function<bool(const Step&)>& matches);
   // Adds a step whose salt comes from SideDraw.
   Step* AddAside(uint64_t at_us, uint64_t salt);
   // The step waits for one of the probes.

@@ -132,6 +132,9 @@ Profile FitProfile(const Profile& profile, const Capabilities& system) {
   if (!system.can(Ability::kClockFault)) fitted.clock_permille = 0;
   if (!system.can(Ability::kChangeReplicas)) fitted.changes_groups = false;
   if (!system.partitioning) fitted.uneven_permille = 0;
+  if (!system.can(Ability::kSchedules)) fitted.schedule_permille = 0;
+  if (!system.can(Ability::kSplits)) fitted.split_permille = 0;
+  if (system.probes.empty()) fitted.rare_permille = 0;
   if (!system.shows_names) fitted.shown_key_permille = 0;
   // Thousands of writes can't be judged if nobody tells their order.
   if (!system.positions) fitted.load_permille = fitted.large_load_permille = 0;

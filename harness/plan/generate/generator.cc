@@ -6,6 +6,9 @@
 
 #include "harness/plan/generate/draft.h"
 #include "harness/plan/generate/fit_profile.h"
+#include "harness/plan/generate/rare_draft.h"
+#include "harness/plan/generate/schedule_draft.h"
+#include "harness/plan/generate/split_draft.h"
 #include "harness/plan/generate/themes.h"
 #include "harness/plan/generate/workload_draft.h"
 #include "sut/base/prng.h"
@@ -142,6 +145,9 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   if (profile.leases.max > 0) {
     for (uint64_t n = draw(profile.leases); n > 0; --n) draft.clients().AddLease(draft.Between(0, draft.duration_us()));
   }
+  if (draft.SideDraw(0x72617265) % 1000 < profile.rare_permille) AddRareSituation(&draft);
+  if (draft.SideDraw(0x73636865) % 1000 < profile.schedule_permille) AddSchedules(&draft);
+  if (draft.shape().tablets_at_start() != 0) AddSplits(&draft);
   generated.plan = draft.Finish();
   generated.plan.set_skip_epilogue(profile.skips_epilogue);
   // Elsewhere only the restore after the loss of power shows that snapshots are durable.

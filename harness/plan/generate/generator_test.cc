@@ -330,9 +330,10 @@ TEST(Generator, DiskAndClockFaultsComeInTheirProfilesOnlyAndNoTwoNodesAreDamaged
       }
       EXPECT_LE(damaged.size(), DamagedNodesMax(plan.shape()));
     }
-    EXPECT_EQ(disk > 0, name == "disk" || name == "everything") << name;
-    EXPECT_EQ(damage > 0, name == "disk" || name == "everything") << name;
-    EXPECT_EQ(clock > 0, name == "clocks" || name == "everything" || name == "history") << name;
+    const bool has_all_faults = name == "everything" || name == "schedules" || name == "splits" || name == "rare";
+    EXPECT_EQ(disk > 0, name == "disk" || has_all_faults) << name;
+    EXPECT_EQ(damage > 0, name == "disk" || has_all_faults) << name;
+    EXPECT_EQ(clock > 0, name == "clocks" || has_all_faults || name == "history") << name;
   }
 }
 

@@ -187,6 +187,7 @@ Profile ClockProfile() {
 Profile MembershipProfile() {
   Profile profile = DefaultProfile();
   profile.name = "membership";
+  profile.split_permille = 100;
   profile.shapes = {{350, 3, 3}, {350, 5, 3, 3}, {100, 5, 3}, {100, 5, 5, 3}, {50, 1, 1}, {50, 3, 1, 1}};
   profile.faults = {3, 8};
   Weigh(&profile, {{Theme::kReplaceReplica, 60},
@@ -282,6 +283,7 @@ Profile ControlProfile() {
 Profile EverythingProfile() {
   Profile profile = DefaultProfile();
   profile.name = "everything";
+  profile.schedule_permille = profile.split_permille = profile.rare_permille = 100;
   profile.disk_permille = 200;
   profile.clock_permille = 80;
   // Disks are lost only where masters are not everywhere.
@@ -320,9 +322,48 @@ Profile PlainProfile() {
   return profile;
 }
 
-constexpr std::array<std::string_view, 14> kProfileNames = {"default", "snapshots", "restores", "membership", "network",
-                                                            "disk",    "clocks",    "tables",   "everything", "plain",
-                                                            "small",   "general",   "control",  "history"};
+// The three profiles below add their subject to plans with every kind of fault.
+Profile UnderAllFaults(std::string name) {
+  Profile profile = EverythingProfile();
+  profile.name = std::move(name);
+  profile.schedule_permille = profile.split_permille = profile.rare_permille = 0;
+  profile.client_operations = {60, 110};
+  profile.faults = {2, 8};
+  profile.duration_us = {12'000'000, 20'000'000};
+  profile.floors = {"creating/process-death", "restoring/process-death", "restoring/power-loss"};
+  profile.every_probe = profile.changes_groups = false;
+  // While clocks are wrong, nobody can say which moments a schedule promises.
+  SwitchOff(&profile, {{Kind::kClock, 650}});
+  return profile;
+}
+
+Profile SchedulesProfile() {
+  Profile profile = UnderAllFaults("schedules");
+  profile.schedule_permille = 1000;
+  profile.snapshots = {1, 3};
+  profile.restores = {0, 2};
+  return profile;
+}
+
+Profile SplitsProfile() {
+  Profile profile = UnderAllFaults("splits");
+  profile.split_permille = 1000;
+  profile.schedule_permille = 300;
+  profile.tables = {{600, 1}, {400, 2}};
+  Weigh(&profile, {{Theme::kImportedSnapshot, 50}, {Theme::kReplaceReplica, 30}, {Theme::kLaggingFollower, 30}});
+  return profile;
+}
+
+Profile RareProfile() {
+  Profile profile = UnderAllFaults("rare");
+  profile.rare_permille = 1000;
+  profile.shapes = {{600, 3, 3}, {300, 3, 3, 1}, {50, 5, 3, 1}, {50, 1, 1}};
+  return profile;
+}
+
+constexpr std::array<std::string_view, 17> kProfileNames = {
+    "default", "snapshots", "restores", "membership", "network", "disk",      "clocks", "tables", "everything",
+    "plain",   "small",     "general",  "control",    "history", "schedules", "splits", "rare"};
 
 }  // namespace
 
@@ -420,6 +461,9 @@ std::optional<Profile> ProfileNamed(std::string_view name) {
   if (name == "disk") return DiskProfile();
   if (name == "clocks") return ClockProfile();
   if (name == "history") return HistoryProfile();
+  if (name == "schedules") return SchedulesProfile();
+  if (name == "splits") return SplitsProfile();
+  if (name == "rare") return RareProfile();
   return std::nullopt;
 }
 

@@ -161,6 +161,9 @@ struct Profile {
   uint32_t old_read_permille = 0;                   // of the gets, those of earlier states
   uint32_t truncated_permille = 0;                  // of the restores, those that are tried with a truncated copy first
   uint32_t history_permille = 0;                    // plans whose snapshots keep history, and restores that use it
+  uint32_t schedule_permille = 0;                   // plans with snapshot schedules
+  uint32_t split_permille = 0;                      // plans whose tablets split
+  uint32_t rare_permille = 0;                       // plans with one of the situations in rare_draft.h
   Range leases = {};                                // each with some rows
   bool skips_epilogue = false;                      // plans end without restores and without a crash of all nodes
 
@@ -168,7 +171,7 @@ struct Profile {
   // matrix ("creating/power-loss"), and every probe if that is asked for.
   std::vector<std::string> floors = {};
   bool every_probe = false;
-  // Its plans change who is in a group. The probes of that are asked of no other profile.
+  // Its plans change who is in a group, and split tablets. The probes of that are asked of no other profile.
   bool changes_groups = false;
   uint64_t floor_plans = 1'000;
 };

@@ -63,7 +63,10 @@ Exported TableDraft::Export(uint64_t at_us, const CreatedSnapshot& snapshot) {
 }
 
 CreatedSnapshot TableDraft::Import(uint64_t at_us, const Exported& exported) {
-  const auto shift = static_cast<uint32_t>(draft_->random()->NextBelow(draft_->shape().tables()));
+  return Import(at_us, exported, static_cast<uint32_t>(draft_->random()->NextBelow(draft_->shape().tables())));
+}
+
+CreatedSnapshot TableDraft::Import(uint64_t at_us, const Exported& exported, uint32_t shift) {
   CreatedSnapshot snapshot{.number = kFirstImport + static_cast<uint32_t>(draft_->mutable_counts()->imports++),
                            .at_us = at_us,
                            .tables = exported.snapshot.tables};

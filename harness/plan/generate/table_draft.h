@@ -34,6 +34,8 @@ class TableDraft {
   Exported Export(uint64_t at_us, const CreatedSnapshot& snapshot);
   // Imports into the tables that the export comes from; or, if it is of one table, into any.
   CreatedSnapshot Import(uint64_t at_us, const Exported& exported);
+  // Imports each table into the one whose number is higher by `shift`, modulo their count.
+  CreatedSnapshot Import(uint64_t at_us, const Exported& exported, uint32_t shift);
   void Damage(uint64_t at_us, const Exported& exported);
 
   // These return whether the step was put in.

@@ -107,6 +107,7 @@ void FoldTables(Plan* plan) {
 void SetTablets(Plan* plan, uint32_t tablets) {
   const uint32_t before = plan->shape().tablets_per_table();
   plan->mutable_shape()->set_tablets_per_table(tablets);
+  if (plan->shape().tablets_at_start() >= tablets) plan->mutable_shape()->set_tablets_at_start(tablets / 2);
   for (Step& step : *plan->mutable_steps()) {
     // Tablets are ranges of hashes: the new number is that of the range that holds most of the old one.
     ChangeNumbers("tablet", &step, [before, tablets](const auto&, uint32_t* tablet) {

@@ -65,6 +65,7 @@ class PlanSoFar final : public faults::PlanRules {
   std::set<uint32_t> with_history = {};    // of these, those that keep it
   std::map<uint32_t, int> exports = {};    // with the number of their tables
   std::set<uint32_t> restorations = {};
+  std::set<uint32_t> schedules = {};
 
  private:
   std::set<Deed> deeds_;

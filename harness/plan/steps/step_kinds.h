@@ -22,16 +22,19 @@ const StepKind& MembershipStep();
 const StepKind& MoveStep();
 const StepKind& ProcedureStep();
 const StepKind& ScanStep();
+const StepKind& ScheduleStep();
 const StepKind& SnapshotStep();
+const StepKind& SplitStep();
 const StepKind& TableStep();
 const StepKind& WorkloadStep();
 const StepKind& WriteStep();
 
 // The most frequent ones first.
 inline const auto& StepKinds() {
-  static const std::array kinds = {
-      &WriteStep(),   &GetStep(),   &ScanStep(),  &SnapshotStep(),   &FaultStep(), &MoveStep(),     &MaintenanceStep(),
-      &InspectStep(), &TableStep(), &LeaseStep(), &MembershipStep(), &LoadStep(),  &WorkloadStep(), &ProcedureStep()};
+  static const std::array kinds = {&WriteStep(),    &GetStep(),       &ScanStep(),        &SnapshotStep(),
+                                   &FaultStep(),    &MoveStep(),      &MaintenanceStep(), &InspectStep(),
+                                   &TableStep(),    &LeaseStep(),     &MembershipStep(),  &LoadStep(),
+                                   &WorkloadStep(), &ProcedureStep(), &ScheduleStep(),    &SplitStep()};
   return kinds;
 }
 

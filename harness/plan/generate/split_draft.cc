@@ -1,0 +1,53 @@
+#include "harness/plan/generate/split_draft.h"
+
+#include "harness/plan/generate/theme_parts.h"
+
+namespace holdfast::plan {
+namespace {
+
+void AddSplit(Draft* draft) {
+  const bool meets_fault = draft->Chance(300);
+  const uint64_t at_us = draft->NearAny([meets_fault](const Step& step) {
+    return meets_fault ? step.has_fault()
+                       : step.has_snapshot() || step.has_schedule() || step.has_table() || step.has_membership();
+  });
+  const TabletRef tablet = draft->AnyTablet();
+  if (draft->Chance(200)) {
+    draft->faults().CrashWhen(at_us, {"tablet.split.child_begun"}, kNodeBackUs);
+  } else if (draft->Chance(400)) {
+    draft->faults().TroubleWhen(
+        at_us,
+        {"tablet.split.sealed", "tablet.split.child_begun", "tablet.split.child_linked", "tablet.split.child_narrowed",
+         "tablet.split.child_journaled", "tablet.removal.journaled"},
+        kNodeBackUs);
+  } else if (draft->Chance(400)) {
+    draft->faults().TakeAway(at_us, draft->Follower(tablet), kNodeBackUs);
+  }
+  Split* split = draft->Add(at_us)->mutable_split();
+  split->set_client(draft->clients().ClientOf({}));
+  split->set_table(tablet.table);
+  split->set_tablet(tablet.tablet);
+  // Some requests are on their way when the parent is sealed, and others come while the children are made.
+  for (const uint64_t spread_us : {Ms(30), Ms(2500)}) {
+    draft->clients().AddBurst(
+        {.at_us = at_us, .spread_us = spread_us, .count = draft->Between(3, 10), .on_tablet = true, .tablet = tablet});
+  }
+  if (draft->Chance(100)) draft->clients().AddStream(at_us, tablet.table);
+  draft->Inspect(at_us + draft->BetweenMs(0, 1000));
+}
+
+}  // namespace
+
+void MakeSplittable(sut::Prng* random, Shape* shape) {
+  const bool has_four = random->OneIn(2);
+  shape->set_tablets_per_table(has_four ? 4 : 2);
+  shape->set_tablets_at_start(has_four && random->OneIn(4) ? 2 : 1);
+  shape->clear_uneven_tables();
+}
+
+void AddSplits(Draft* draft) {
+  if (draft->Chance(200)) draft->options()->set_split_after_bytes(draft->Between(30, 300));
+  for (uint64_t n = draft->Between(1, draft->shape().tablets_per_table()); n > 0; --n) AddSplit(draft);
+}
+
+}  // namespace holdfast::plan
