@@ -32,7 +32,7 @@ Message = dict[str, Any]
 Result = TypeVar("Result")
 
 SLOTS = 16384
-PIECE_GAP_S = 0.02
+PIECES, PIECE_GAP_S = 25, 0.01
 # Errors with which a server rejects a command before it runs.
 REFUSALS = ("MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "LOADING", "READONLY", "MASTERDOWN", "EXECABORT", "MISCONF")
 
@@ -240,7 +240,7 @@ class Nodes:
         if not follow_ask:
             eventually(lambda: require(slot != self.split_slot, "the slot is being moved"), deadline)
         n, unit = self.owners[slot], list(commands)
-        pieces = min(times, 6) if self.settings["pipelines"] == "in-pieces" else 1
+        pieces = min(times, PIECES) if self.settings["pipelines"] == "in-pieces" else 1
         for _ in range(3):
             with self.connection(n, deadline) as connection:
                 lives = self.trusted_lives

@@ -41,9 +41,9 @@ exit "$status"
 # Flags that are settings of the server. A value that is listed twice is drawn more often.
 SERVER_TUNING = {
     "aof-use-rdb-preamble": ["yes", "no"],
-    "aof-load-truncated": ["yes", "yes", "no"],
+    "aof-load-truncated": [*["yes"] * 4, "no"],
     "aof-timestamp-enabled": ["no", "yes"],
-    "auto-aof-rewrite-min-size": ["64mb", "200kb"],
+    "auto-aof-rewrite-min-size": [*["64mb"] * 3, "200kb"],  # Constant rewrites replace a log before it is read.
     "repl-diskless-sync": ["yes", "no"],
     "repl-diskless-load": ["disabled", "swapdb", "on-empty-db"],
     "repl-backlog-size": ["10mb", "16kb"],
@@ -60,11 +60,11 @@ DRIVER_TUNING = {
     "durability": ["always", "SAVE"],
     "replication": ["asynchronous", "WAIT"],
     "backup": ["BGSAVE", "--rdb", "appendonlydir"],
-    "counters": ["blocks", "INCR", "types"],
-    "pipelines": ["in-pieces", "whole"],
+    "counters": [*["blocks"] * 3, "INCR", "types"],
+    "pipelines": ["in-pieces", "in-pieces", "whole"],
     "databases": ["one", "many"],
     "encodings": ["default", "small"],
-    "default-user": [*["on"] * 7, "off"],
+    "default-user": [*["on"] * 12, "off"],
     "key-expiry": ["late", "soon"],
     "active-expiry": ["off", "on"],
     "streams": ["entries", "groups", "groups", "groups", "statistics", "consumers"],
@@ -104,7 +104,7 @@ class Installation:
     def tuning(self) -> dict[str, list[str]]:
         flags = {**DRIVER_TUNING, **self.server_tuning()}
         if self.since(valkey=(7, 2), redis=(7, 2)):
-            flags["durability"] = [*flags["durability"], "always+WAITAOF", "everysec+WAITAOF"]
+            flags["durability"] = [*flags["durability"], *["always+WAITAOF"] * 3, "everysec+WAITAOF"]
         if self.since(valkey=(9, 0), redis=(7, 4)):
             flags["field-expiry"] = ["never", "late", "soon", "soon", "soon"]
         if self.since(valkey=(9, 0), redis=(8, 4)):

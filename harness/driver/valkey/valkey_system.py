@@ -25,10 +25,10 @@ from valkey_operator import PROCEDURES, Operator, cluster_file
 from valkey_settings import SERVICE, Installation, Settings
 
 COUNTER_TAGS = [f"c{i}" for i in range(6)]
-COUNTER_KINDS = {"INCR": ["INCR"], "blocks": ["INCR", "MULTI", "EVAL", "FCALL"],
+COUNTER_KINDS = {"INCR": ["INCR"], "blocks": ["INCR", *["MULTI", "EVAL", "FCALL"] * 3],
                  "types": ["INCR", "HINCRBY", "ZINCRBY", "INCRBYFLOAT", "APPEND", "RPUSH", "MULTI"]}
 # A block first adds too much and takes that back at its end, so that the counter shows if only a part takes effect.
-FILLER = "x" * 100
+FILLER = "x" * 300
 INCREMENT = (f"redis.call('INCRBY', KEYS[1], 1000001) redis.call('SET', KEYS[2], '{FILLER}') "
              "return redis.call('DECRBY', KEYS[1], 1000000)")
 LIBRARY = f"#!lua name=counters\nredis.register_function('increment', function(KEYS) {INCREMENT} end)"
