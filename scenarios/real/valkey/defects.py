@@ -20,7 +20,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from servers import CLEANUP, ErrorReply, Server, ServerOnExt4, begin_move, cluster, cluster_replica, owns, until
+from servers import CLEANUP, ErrorReply, Server, ServerOnExt4, begin_move, cluster, cluster_replica, move, owns, until
 
 Outcome = tuple[object, object]
 
@@ -174,6 +174,43 @@ def migration_swapdb(control: bool) -> Outcome:
     return "a full copy", "a failed assertion" if "ASSERTION FAILED" in replica.log() else "a full copy"
 
 
+def migration_msetex(control: bool) -> Outcome:
+    source, target = cluster()
+    source("SET {t}key old", *(f"SETRANGE {{t}}{i} 20000 x" for i in range(20)), "CONFIG SET rdb-key-save-delay 150000")
+    begin_move(source, target)
+    log = next(target.directory.glob("appendonlydir/*.incr.aof"))
+    until(lambda: log.stat().st_size > 20_000)
+    source("MSET {t}key new" if control else "MSETEX 1 {t}key new")
+    until(lambda: owns(target))
+    return "new", target("GET {t}key")
+
+
+def import_with_replica(database: int) -> tuple[Server, Server, Server]:
+    """Moves a slot that has a key in database 0 and one in the given database."""
+    source, target = cluster("cluster-databases 2")
+    replica = cluster_replica(target, "cluster-databases 2")
+    source(f"SELECT {database}", "SET {t}other 1", "SELECT 0", "SET {t}key old")
+    target('SET "" 1')  # The empty name belongs to slot 0. The target has now selected database 0 for its replica.
+    move(source, target)
+    return source, target, replica
+
+
+def migration_replica(control: bool) -> Outcome:
+    _, target, replica = import_with_replica(0 if control else 1)
+    target("SET {t}key new", "WAIT 1 0")
+    replica("CLUSTER FAILOVER")
+    until(lambda: owns(replica))
+    return "new", replica("GET {t}key")
+
+
+def migration_replica_crash(control: bool) -> Outcome:
+    source, target, replica = import_with_replica(0 if control else 1)
+    move(target, source)
+    move(source, target)
+    until(lambda: "ASSERTION FAILED" in replica.log() or target("SET {t}key new", "WAIT 1 1000"))
+    return "a copy", "a failed assertion" if "hashtableSize(ht) == 0" in replica.log() else "a copy"
+
+
 def rewrite_after_failed_write(control: bool) -> Outcome:
     server = Server("appendfsync everysec")
     server(*["INCR counter"] * 1000)
@@ -307,7 +344,8 @@ DEFECTS = {show.__name__.replace("_", "-"): show for show in (
     half_multi, dual_channel_log, migration_database, migration_threads, migration_rewrite, early_waitaof,
     default_user_off, expired_field_returns, persisted_field_lost, dual_channel_fields, bitfield_overflow,
     idle_consumer, pending_deleted_entry, rewrite_after_failed_write, delivery_count, migration_swapdb, refused_psync,
-    torn_cluster_file, half_multi_ext4, early_waitaof_ext4, hole_after_short_write, shutdown_after_timeout)}
+    torn_cluster_file, half_multi_ext4, early_waitaof_ext4, hole_after_short_write, shutdown_after_timeout,
+    migration_msetex, migration_replica, migration_replica_crash)}
 
 
 def main() -> int:

@@ -173,5 +173,10 @@ def begin_move(source: Server, target: Server) -> None:
         target(f"CLUSTER MIGRATION IMPORT {slot} {slot}")
 
 
+def move(source: Server, target: Server) -> None:
+    begin_move(source, target)
+    until(lambda: owns(target) and not owns(source))
+
+
 def owns(server: Server) -> bool:
     return not isinstance(server.pipeline("EXISTS {t}")[0], ErrorReply)
