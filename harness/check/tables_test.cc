@@ -279,7 +279,7 @@ TEST_F(TableHistoryTest, AnImportIsCompleteFromItsReplyOnAndRefusedOnlyIfItDoesN
 
 TEST_F(TableHistoryTest, ARestoreOfAnImportIsAcceptedOnlyIfAllIsInItsPlace) {
   Make(CatalogueKind::kImport, 1000, 1, 2);
-  Make(CatalogueKind::kRestore, 1000, 3, 4, Outcome::kFail).refusal = RefusalReason::kNotComplete;
+  Make(CatalogueKind::kRestore, 1000, 3, 4, Outcome::kFail).refusal = RefusalReason::kNotPlaced;
   Make(CatalogueKind::kRestore, 1000, 5, 6);
   EXPECT_EQ(Found(), "");
   history_.back().fits = false;

@@ -105,7 +105,8 @@ TEST_F(PlacedTest, AnythingElseIsNot) {
   Commit("b", "3", 3);
   EXPECT_THAT(Check(Place(Snapshot(kSource, kSourceTablet, 2))).message(), HasSubstr("rows are not those"));
   const auto contents = InspectSnapshotDirectory(seam_, exported_);
-  EXPECT_THAT(CheckPlaced(*contents, {source_, 0, 99}).message(), HasSubstr("bounds"));
+  EXPECT_THAT(CheckPlaced(*contents, {source_, 0, contents->metadata.hash_end() + 1}).message(), HasSubstr("bounds"));
+  EXPECT_TRUE(CheckPlaced(*contents, {source_, 0, 99}).ok()) << "the child of a split takes a part of it";
 }
 
 // Each file of the directory in turn: gone, shorter, with a bit flipped; and one too many.

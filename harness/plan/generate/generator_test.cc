@@ -211,6 +211,12 @@ TEST(Generator, EveryProbeOfASnapshotsLifeIsATrigger) {
       if (step.has_when()) probes.insert(step.when().probe());
     }
   }
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    const Plan plan = GeneratePlan(seed, *ProfileNamed("splits"), IntreeCapabilities());
+    for (const Step& step : plan.steps()) {
+      if (step.when().probe().starts_with("tablet.split.")) probes.insert(step.when().probe());
+    }
+  }
   for (const ProbeInfo& probe : IntreeCapabilities().probes) {
     const std::string& name = probe.name;
     // A hit of this one is not worth a crash of its own: leader moves strike it already.

@@ -333,7 +333,8 @@ Profile UnderAllFaults(std::string name) {
   profile.floors = {"creating/process-death", "restoring/process-death", "restoring/power-loss"};
   profile.every_probe = profile.changes_groups = false;
   // While clocks are wrong, nobody can say which moments a schedule promises.
-  SwitchOff(&profile, {{Kind::kClock, 650}});
+  SwitchOff(&profile, {{Kind::kClock, 750}});
+  profile.clock_permille = 500;
   return profile;
 }
 

@@ -65,6 +65,7 @@ class ScheduleDraft {
           at_us, {"tablet.snapshot.cut", "tablet.snapshot.marked", "tablet.restore.begun", "master.reconcile.reply"},
           kNodeBackUs);
     }
+    if (draft_->Chance(400)) draft_->faults().WrongClock(draft_->Between(made_.at_us, at_us), draft_->AnyTarget());
     // Many moments lie near the far end of what is kept, on either side of it.
     const uint64_t kept_us = std::min(retention_us_, at_us - made_.at_us);
     const uint64_t back_us = 1 + draft_->Between(draft_->Chance(500) ? kept_us * 2 / 3 : 0, kept_us * 11 / 10);
