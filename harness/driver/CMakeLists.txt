@@ -21,7 +21,7 @@ holdfast_library(holdfast_driver
 holdfast_library(holdfast_driver_cluster
   SRCS defect_proof.cc defect_script.cc driver_agreement.cc driver_catalogue.cc driver_clients.cc driver_cluster.cc driver_consumers.cc driver_loop.cc
        driver_replicas.cc driver_requests.cc driver_system.cc driver_trial.cc driver_trial_servers.cc driver_trial_workloads.cc
-       driver_workloads.cc text_bytes.cc
+       driver_workloads.cc script_clients.cc script_nodes.cc script_readers.cc script_snapshots.cc script_text.cc text_bytes.cc
   DEPS holdfast_driver holdfast_cluster holdfast_plan holdfast_transactions
   COLD)
 
