@@ -3,13 +3,13 @@ add_subdirectory(speed)
 
 # The schema of campaign.json stands alone, and so does its library, so that other programs read it without the rest of Holdfast.
 holdfast_proto(holdfast_campaign_result_proto FILES campaign.proto COLD)
-holdfast_library(holdfast_campaign_json SRCS campaign_json.cc
+holdfast_library(holdfast_campaign_json SRCS campaign_json.cc text_file.cc
   DEPS holdfast_campaign_result_proto nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings
   COLD)
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 set(tests ${sources})
-list(FILTER sources EXCLUDE REGEX "(_test|/campaign_json)\\.cc$")
+list(FILTER sources EXCLUDE REGEX "(_test|/campaign_json|/text_file)\\.cc$")
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 
 holdfast_proto(holdfast_campaign_proto FILES trial.proto state.proto known_causes.proto COLD

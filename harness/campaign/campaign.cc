@@ -1,14 +1,9 @@
 #include "harness/campaign/campaign.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
-#include "harness/campaign/campaign_json.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/investigation.h"
@@ -25,7 +20,6 @@ constexpr std::chrono::seconds kPublishInterval(60);
 // A change of the system may move the moment that a small plan hits upon; then other draws of its network hit it.
 constexpr uint64_t kRunsOfReplay = 21;
 constexpr int kCausesMax = 300;
-constexpr int kNightsMax = 400;
 constexpr int kNotesMax = 20;
 // The least time for one finding: of the campaign's own time, and after it.
 constexpr int64_t kMinimizeMsMin = 1'000;
@@ -36,13 +30,6 @@ constexpr int64_t kShowMsMin = 30'000;
 constexpr int kAlikeMax = 2;
 // Findings that look like a known cause get at most this share of the time.
 constexpr uint64_t kRepeatedShare = 4;
-
-std::string HostName() {
-  char name[256] = {};
-  return gethostname(name, sizeof name - 1) == 0 ? name : "unknown";
-}
-
-std::string NowText() { return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone()); }
 
 uint64_t Milliseconds(std::chrono::steady_clock::duration duration) {
   return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -61,21 +48,14 @@ absl::Status RunningCampaign::Begin() {
   const StoredCampaign& earlier = folder_->stored();
   state_ = {};
   Campaign* campaign = state_.mutable_campaign();
-  if (earlier.has_campaign()) {
-    *state_.mutable_causes() = earlier.causes();
-    *state_.mutable_pending() = earlier.pending();
-    PassOn(&state_);
-    *campaign->mutable_earlier() = earlier.campaign().earlier();
-    *campaign->add_earlier() = NightOf(ResultOf(earlier, Context()));
-    const int excess = campaign->earlier_size() - kNightsMax;
-    if (excess > 0) campaign->mutable_earlier()->DeleteSubrange(0, excess);
-  }
+  *state_.mutable_causes() = earlier.causes();
+  *state_.mutable_pending() = earlier.pending();
+  PassOn(&state_);
+  AddEarlierNights(earlier, Context(), campaign);
   *state_.mutable_settings() = options_.settings;
   campaign->set_started(NowText());
   campaign->set_machine(HostName());
-  campaign->mutable_build()->set_version(ThisBuild().version);
-  campaign->mutable_build()->set_commit(ThisBuild().commit);
-  campaign->mutable_build()->set_type(ThisBuild().type);
+  *campaign->mutable_build() = ThisBuild();
   return Start();
 }
 
@@ -235,10 +215,7 @@ absl::Status RunningCampaign::RunRegressions(const std::vector<NamedPlan>& plans
   for (const NamedPlan& named : plans) {
     Trial& trial = regressions.trials.emplace_back();
     *trial.mutable_plan() = named.plan;
-    trial.set_cluster(options_.settings.cluster());
-    trial.set_speed(options_.settings.speed());
-    trial.set_system(options_.settings.system());
-    if (options_.settings.has_use()) *trial.mutable_use() = options_.settings.use();
+    CopySystem(options_.settings, &trial);
   }
   uint64_t ended = 0;
   regressions.done = [&](size_t plan, const Trial& trial, const TrialReport& report) {

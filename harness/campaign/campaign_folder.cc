@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
-#include <sstream>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -14,6 +12,7 @@
 #include "harness/campaign/campaign_json.h"
 #include "harness/campaign/junit.h"
 #include "harness/campaign/summary_text.h"
+#include "harness/campaign/text_file.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -58,10 +57,7 @@ bool IsOldFinding(const fs::path& entry) {
 absl::Status CheckJson(const fs::path& file) {
   std::error_code error;
   if (!fs::exists(file, error)) return absl::OkStatus();
-  std::ifstream in(file, std::ios::binary);
-  std::ostringstream text;
-  text << in.rdbuf();
-  return ParseCampaignJson(text.str(), file.string()).status();
+  return ParseCampaignJson(ReadText(file).value_or(""), file.string()).status();
 }
 
 absl::StatusOr<StoredCampaign> ParseState(const StateFile& file, const std::string& path) {
@@ -103,18 +99,6 @@ int RankOf(Cause::State state) {
 
 std::string PathIn(const std::string& folder, const std::string& relative) {
   return (fs::path(folder) / relative).string();
-}
-
-absl::Status ReplaceFile(const std::string& path, const std::string& text) {
-  const std::string temporary = path + ".new";
-  std::ofstream file(temporary, std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
-  std::error_code error;
-  if (file) fs::rename(temporary, path, error);
-  if (file && !error) return absl::OkStatus();
-  fs::remove(temporary, error);
-  return absl::UnavailableError(absl::StrCat(path, ": cannot be written"));
 }
 
 absl::StatusOr<std::unique_ptr<CampaignFolder>> CampaignFolder::Open(const std::string& path,
@@ -179,9 +163,9 @@ absl::Status CampaignFolder::Publish(const Campaign& campaign) {
   const fs::path folder(path_);
   const absl::StatusOr<std::string> json = CampaignJson(campaign);
   if (!json.ok()) return json.status();
-  absl::Status status = ReplaceFile((folder / kJsonName).string(), *json);
-  status.Update(ReplaceFile((folder / "junit.xml").string(), JunitXml(campaign)));
-  status.Update(ReplaceFile((folder / "summary.md").string(), MarkdownSummary(campaign)));
+  absl::Status status = ReplaceText((folder / kJsonName).string(), *json);
+  status.Update(ReplaceText((folder / "junit.xml").string(), JunitXml(campaign)));
+  status.Update(ReplaceText((folder / "summary.md").string(), MarkdownSummary(campaign)));
   if (options_.write_report) status.Update(options_.write_report(campaign, path_));
   return status;
 }

@@ -81,9 +81,6 @@ class CampaignFolder {
 // Returns a path in the folder of a campaign, as commands take it.
 std::string PathIn(const std::string& folder, const std::string& relative);
 
-// Writes the file as a whole or not at all.
-absl::Status ReplaceFile(const std::string& path, const std::string& text);
-
 }  // namespace holdfast::campaign
 
 #endif  // HARNESS_CAMPAIGN_CAMPAIGN_FOLDER_H_

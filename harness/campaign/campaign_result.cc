@@ -19,6 +19,7 @@ namespace holdfast::campaign {
 namespace {
 
 constexpr size_t kNamesShownMax = 8;
+constexpr int kNightsMax = 400;
 
 // Why the campaign shows too little to pass; empty if it shows enough.
 std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaign& campaign) {
@@ -115,6 +116,14 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
   for (const std::string& note : state.campaign().notes()) campaign.add_notes(note);
   campaign.set_headline(Headline(campaign));
   return campaign;
+}
+
+void AddEarlierNights(const StoredCampaign& earlier, const CauseContext& context, Campaign* next) {
+  if (!earlier.has_campaign()) return;
+  *next->mutable_earlier() = earlier.campaign().earlier();
+  *next->add_earlier() = NightOf(ResultOf(earlier, context));
+  const int excess = next->earlier_size() - kNightsMax;
+  if (excess > 0) next->mutable_earlier()->DeleteSubrange(0, excess);
 }
 
 }  // namespace holdfast::campaign

@@ -13,6 +13,9 @@ namespace holdfast::campaign {
 
 Campaign ResultOf(const StoredCampaign& state, const CauseContext& context);
 
+// Makes the campaign that a folder held, if there was one, the last of the earlier nights of the next one.
+void AddEarlierNights(const StoredCampaign& earlier, const CauseContext& context, Campaign* next);
+
 }  // namespace holdfast::campaign
 
 #endif  // HARNESS_CAMPAIGN_CAMPAIGN_RESULT_H_

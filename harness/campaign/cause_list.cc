@@ -87,7 +87,7 @@ Cause CauseOf(const Finding& finding) {
   DescribeFinding(finding, &cause);
   cause.set_found_by(finding.found_by);
   cause.set_steps_found(static_cast<uint32_t>(finding.plan.steps_size()));
-  cause.set_first_commit(ThisBuild().commit);
+  cause.set_first_commit(ThisBuild().commit());
   return cause;
 }
 

@@ -4,8 +4,6 @@
 
 #include <cctype>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/result_text.h"
+#include "harness/campaign/text_file.h"
 #include "harness/campaign/version/build_info.h"
 #include "harness/plan/plan_text.h"
 
@@ -48,9 +47,7 @@ FindingRecord RecordOf(const Finding& finding) {
   FindingRecord record;
   record.set_format_version(kFormatVersion);
   record.set_found_by(finding.found_by);
-  record.mutable_build()->set_version(ThisBuild().version);
-  record.mutable_build()->set_commit(ThisBuild().commit);
-  record.mutable_build()->set_type(ThisBuild().type);
+  *record.mutable_build() = ThisBuild();
   record.set_verdict(finding.result.verdict());
   record.set_history_digest(DigestText(finding.result.history_digest()));
   record.set_final_draw(DigestText(finding.result.final_draw()));
@@ -59,10 +56,7 @@ FindingRecord RecordOf(const Finding& finding) {
   if (finding.minimal.has_crash_point()) *record.mutable_crash_point() = finding.minimal.crash_point();
   record.set_twice(finding.minimal.twice());
   record.set_is_minimal(finding.is_minimal);
-  record.set_cluster(finding.minimal.cluster());
-  record.set_speed(finding.minimal.speed());
-  record.set_system(finding.minimal.system());
-  if (finding.minimal.has_use()) *record.mutable_use() = finding.minimal.use();
+  CopySystem(finding.minimal, &record);
   record.set_repeats(finding.repeats);
   record.set_repeats_failed(finding.repeats_failed);
   *record.mutable_refused() = finding.result.refused();
@@ -121,14 +115,6 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
   return text;
 }
 
-absl::Status WriteFile(const fs::path& path, const std::string& text) {
-  std::ofstream file(path, std::ios::binary);
-  file << text;
-  file.close();
-  if (!file) return absl::UnavailableError(absl::StrCat(path.string(), ": cannot be written"));
-  return absl::OkStatus();
-}
-
 absl::Status WriteFiles(const Finding& finding, const fs::path& folder, const std::string& final_path) {
   absl::StatusOr<std::string> record = RecordText(RecordOf(finding));
   if (!record.ok()) return record.status();
@@ -141,10 +127,10 @@ absl::Status WriteFiles(const Finding& finding, const fs::path& folder, const st
       {kReadmeFile, InWordsOf(finding.minimal.system(), ReadmeText(finding, final_path))},
   };
   if (!finding.shown.script.empty()) {
-    if (absl::Status status = WriteFile(folder / kScriptFile, finding.shown.script); !status.ok()) return status;
+    if (absl::Status status = WriteText(folder / kScriptFile, finding.shown.script); !status.ok()) return status;
   }
   for (const auto& [name, text] : files) {
-    if (absl::Status status = WriteFile(folder / name, text); !status.ok()) return status;
+    if (absl::Status status = WriteText(folder / name, text); !status.ok()) return status;
   }
   return absl::OkStatus();
 }
@@ -164,12 +150,10 @@ absl::StatusOr<std::string> Publish(const Finding& finding, const fs::path& temp
 }
 
 absl::StatusOr<FindingRecord> ReadRecord(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  if (!file) return absl::NotFoundError(absl::StrCat(path, ": cannot be read"));
+  const absl::StatusOr<std::string> text = ReadText(path);
+  if (!text.ok()) return text.status();
   FindingRecord record;
-  const auto status = google::protobuf::util::JsonStringToMessage(text.str(), &record);
+  const auto status = google::protobuf::util::JsonStringToMessage(*text, &record);
   if (!status.ok()) {
     std::string reason(status.message());
     for (char& c : reason) c = c == '\n' ? ' ' : c;
@@ -221,6 +205,13 @@ absl::StatusOr<FindingRecord> ReadFindingRecord(const std::string& folder) {
   return ReadRecord(absl::StrCat(folder, "/", kVerdictFile));
 }
 
+run::Result RecordedResult(const FindingRecord& record) {
+  run::Result result;
+  result.set_verdict(record.verdict());
+  *result.mutable_violations() = record.violations();
+  return result;
+}
+
 absl::StatusOr<Trial> ReadFinding(const std::string& folder, const FindingRecord& record,
                                   const plan::Capabilities& system) {
   absl::StatusOr<plan::Plan> plan = plan::LoadPlan(absl::StrCat(folder, "/", kMinimalFile), system);
@@ -228,10 +219,7 @@ absl::StatusOr<Trial> ReadFinding(const std::string& folder, const FindingRecord
   Trial trial;
   *trial.mutable_plan() = *std::move(plan);
   trial.set_twice(record.twice());
-  trial.set_cluster(record.cluster());
-  trial.set_speed(record.speed());
-  trial.set_system(record.system());
-  if (record.has_use()) *trial.mutable_use() = record.use();
+  CopySystem(record, &trial);
   if (!record.has_crash_point()) return trial;
   const std::string record_path = absl::StrCat(folder, "/", kVerdictFile);
   if (absl::Status status = CheckCrashPoint(record.crash_point(), trial.plan(), record_path); !status.ok())

@@ -50,6 +50,8 @@ absl::StatusOr<std::string> WriteFinding(const Finding& finding, const std::stri
 // The record says on which system the finding was made, which the plan must fit. Errors are one line with file and
 // reason.
 absl::StatusOr<FindingRecord> ReadFindingRecord(const std::string& folder);
+// Returns the verdict and the violations of the record.
+run::Result RecordedResult(const FindingRecord& record);
 // Returns the minimal plan, with what else its run needs.
 absl::StatusOr<Trial> ReadFinding(const std::string& folder, const FindingRecord& record,
                                   const plan::Capabilities& system);

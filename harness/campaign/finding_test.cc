@@ -72,7 +72,7 @@ TEST_F(FindingTest, WhatIsReadIsWhatWasWritten) {
   ASSERT_TRUE(stored.ok()) << stored.status();
   EXPECT_EQ(stored->SerializeAsString(), finding.minimal.SerializeAsString());
   EXPECT_EQ(record->verdict(), run::Result::FAIL);
-  EXPECT_EQ(record->build().commit(), ThisBuild().commit);
+  EXPECT_EQ(record->build().commit(), ThisBuild().commit());
   EXPECT_EQ(record->history_digest(), DigestText(0xabcdef));
   ASSERT_EQ(record->violations_size(), 1);
   EXPECT_EQ(record->violations(0).SerializeAsString(), finding.result.violations(0).SerializeAsString());

@@ -5,11 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/minimize_run.h"
 #include "harness/campaign/result_text.h"
+#include "harness/campaign/version/build_info.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::campaign {
@@ -139,7 +138,7 @@ PendingFinding PendingOf(const Trial& trial, const run::Result& result, const st
   *pending.mutable_result() = result;
   pending.set_found_by(history::ReadableText(found_by));  // it may name a file
   pending.set_profile(profile);
-  pending.set_found_at(absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone()));
+  pending.set_found_at(NowText());
   if (result.history_jsonl().size() + result.timeline().size() > kRecordedBytesMax) {
     pending.mutable_result()->clear_history_jsonl();
     // The end of a timeline holds the logs of the servers.

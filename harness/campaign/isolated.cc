@@ -6,16 +6,27 @@
 
 namespace holdfast::campaign {
 
-absl::StatusOr<TrialReport> RunIsolated(const std::function<TrialReport()>& work, const IsolatedOptions& isolated) {
-  std::optional<TrialReport> report;
-  const absl::Status status = RunMany({.jobs = 1, .tasks_per_child = 1, .timeout_ms = isolated.timeout_ms},
-                                      {.next = NumbersBelow(1),
-                                       .run = [&](uint64_t) { return work(); },
-                                       .done = [&](uint64_t, TrialReport done) { report = std::move(done); },
-                                       .go_on = [&] { return !isolated.should_stop || !isolated.should_stop(); }});
+absl::StatusOr<std::vector<TrialReport>> RunAll(size_t count, const std::function<TrialReport(uint64_t number)>& work,
+                                                const IsolatedOptions& isolated) {
+  std::vector<TrialReport> reports(count);
+  size_t ended = 0;
+  const auto done = [&](uint64_t number, TrialReport report) {
+    reports[number] = std::move(report);
+    ++ended;
+  };
+  const auto go_on = [&] { return !isolated.should_stop || !isolated.should_stop(); };
+  const absl::Status status = RunMany({.jobs = DefaultJobs(), .timeout_ms = isolated.timeout_ms},
+                                      {.next = NumbersBelow(count), .run = work, .done = done, .go_on = go_on});
   if (!status.ok()) return status;
-  if (!report) return absl::CancelledError("stopped before the run ended");
-  return *std::move(report);
+  if (ended < count) return absl::CancelledError("stopped before the run ended");
+  return reports;
+}
+
+absl::StatusOr<TrialReport> RunIsolated(const std::function<TrialReport()>& work, const IsolatedOptions& isolated) {
+  auto reports = RunAll(
+      1, [&](uint64_t) { return work(); }, isolated);
+  if (!reports.ok()) return reports.status();
+  return std::move(reports->front());
 }
 
 absl::StatusOr<TrialReport> RunIsolated(const Trial& trial, const TrialOptions& options,

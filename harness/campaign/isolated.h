@@ -26,6 +26,11 @@ absl::StatusOr<TrialReport> RunIsolated(const Trial& trial, const TrialOptions& 
 // The same, for any work.
 absl::StatusOr<TrialReport> RunIsolated(const std::function<TrialReport()>& work, const IsolatedOptions& isolated);
 
+// Spreads short runs over all processors, and returns the reports of the numbers from 0 to count - 1. Errors are as
+// above.
+absl::StatusOr<std::vector<TrialReport>> RunAll(size_t count, const std::function<TrialReport(uint64_t number)>& work,
+                                                const IsolatedOptions& isolated);
+
 // Returns how many runs on real servers go on at a time: they mostly wait for disks and for each other.
 size_t RunsAtOnce();
 

@@ -3,13 +3,11 @@
 #include <google/protobuf/io/tokenizer.h>
 #include <google/protobuf/text_format.h>
 
-#include <fstream>
-#include <sstream>
-
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/civil_time.h"
+#include "harness/campaign/text_file.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -67,11 +65,8 @@ absl::StatusOr<KnownCauses> KnownCauses::Parse(const std::string& text, const st
 }
 
 absl::StatusOr<KnownCauses> KnownCauses::Load(const std::string& file) {
-  std::ifstream in(file, std::ios::binary);
-  std::ostringstream text;
-  text << in.rdbuf();
-  if (!in) return absl::NotFoundError(absl::StrCat(file, ": cannot be read"));
-  return Parse(text.str(), file);
+  const absl::StatusOr<std::string> text = ReadText(file);
+  return text.ok() ? Parse(*text, file) : text.status();
 }
 
 const KnownCause* KnownCauses::Find(const std::set<std::string>& ids) const {

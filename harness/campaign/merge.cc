@@ -2,19 +2,15 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <set>
-#include <sstream>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
-#include "harness/campaign/campaign_json.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/tally.h"
+#include "harness/campaign/text_file.h"
+#include "harness/campaign/version/build_info.h"
 #include "harness/plan/plan_text.h"
 
 namespace holdfast::campaign {
@@ -22,23 +18,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string ContentOf(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  std::ostringstream text;
-  text << in.rdbuf();
-  return text.str();
-}
-
 // The finding of a cause as its part has it on disk, so that its folder can be written anew: it says how to replay it.
 Finding FindingIn(const CampaignPart& part, const StoredCause& cause) {
   Finding finding = FindingOf(cause);
   if (cause.cause().folder().empty()) return finding;
   const fs::path folder = fs::path(part.folder) / cause.cause().folder();
-  finding.result.set_history_jsonl(ContentOf(folder / "history.jsonl"));
-  finding.result.set_timeline(ContentOf(folder / "timeline.txt"));
-  finding.shown.script = ContentOf(folder / "defect.sh");
+  finding.result.set_history_jsonl(ReadText(folder / "history.jsonl").value_or(""));
+  finding.result.set_timeline(ReadText(folder / "timeline.txt").value_or(""));
+  finding.shown.script = ReadText(folder / "defect.sh").value_or("");
   const std::string file = (folder / "plan.textproto").string();
-  if (auto parsed = plan::ParsePlan(ContentOf(file), file); parsed.ok()) finding.plan = parsed->plan;
+  if (auto parsed = plan::ParsePlan(ReadText(file).value_or(""), file); parsed.ok()) finding.plan = parsed->plan;
   return finding;
 }
 
@@ -142,13 +131,9 @@ absl::StatusOr<std::vector<CampaignPart>> ReadParts(const std::vector<std::strin
 absl::StatusOr<Campaign> MergeCampaigns(const std::vector<CampaignPart>& parts, const KnownCauses& known,
                                         CampaignFolder* out) {
   StoredCampaign merged;
-  const std::string today = absl::FormatTime("%Y-%m-%d", absl::Now(), absl::UTCTimeZone());
-  const CauseContext context{.folder = out->path(), .today = today, .known = &known};
+  const CauseContext context{.folder = out->path(), .today = NowText().substr(0, 10), .known = &known};
   const StoredCampaign& earlier = out->stored();
-  if (earlier.has_campaign()) {
-    *merged.mutable_campaign()->mutable_earlier() = earlier.campaign().earlier();
-    *merged.mutable_campaign()->add_earlier() = NightOf(ResultOf(earlier, context));
-  }
+  AddEarlierNights(earlier, context, merged.mutable_campaign());
   *merged.mutable_settings() = parts.front().state.settings();
   std::set<std::string> machines;
   for (const CampaignPart& part : parts) {

@@ -1,7 +1,7 @@
 #include "harness/campaign/nightly.h"
 
 #include <algorithm>
-#include <utility>
+#include <functional>
 
 #include "absl/strings/str_format.h"
 #include "harness/campaign/hunt.h"
@@ -47,28 +47,22 @@ absl::StatusOr<Canary> FindCanary(const CanaryOptions& canary_options, RunningCa
 
 absl::Status RunNight(const NightOptions& options, RunningCampaign* campaign) {
   StoredCampaign* state = campaign->state();
-  enum Stage : uint32_t { kOpenCauses, kRegressions, kCanary };
-  const auto due = [&](Stage stage) { return state->stages_done() <= stage && !campaign->options().ShouldStop(); };
-  const auto done = [&](Stage stage) {
-    if (campaign->options().ShouldStop()) return absl::OkStatus();
-    state->set_stages_done(stage + 1);
-    return campaign->Save();
-  };
-  if (due(kOpenCauses)) {
-    if (absl::Status status = campaign->ReplayOpenCauses(); !status.ok()) return status;
-    if (absl::Status status = done(kOpenCauses); !status.ok()) return status;
-  }
-  if (due(kRegressions)) {
-    if (absl::Status status = campaign->RunRegressions(options.regressions); !status.ok()) return status;
-    if (absl::Status status = done(kRegressions); !status.ok()) return status;
-  }
-  if (due(kCanary)) {
-    absl::StatusOr<Canary> canary = FindCanary(options.canary, campaign);
-    if (!canary.ok()) return canary.status();
+  const auto find_canary = [&] {
+    const absl::StatusOr<Canary> canary = FindCanary(options.canary, campaign);
     // A search that was stopped says nothing about the canary.
-    if (canary->found() || !campaign->options().ShouldStop())
-      *state->mutable_campaign()->mutable_canary() = *std::move(canary);
-    if (absl::Status status = done(kCanary); !status.ok()) return status;
+    if (canary.ok() && (canary->found() || !campaign->options().ShouldStop())) {
+      *state->mutable_campaign()->mutable_canary() = *canary;
+    }
+    return canary.status();
+  };
+  const std::function<absl::Status()> stages[] = {[&] { return campaign->ReplayOpenCauses(); },
+                                                  [&] { return campaign->RunRegressions(options.regressions); },
+                                                  find_canary};
+  while (state->stages_done() < std::size(stages) && !campaign->options().ShouldStop()) {
+    absl::Status status = stages[state->stages_done()]();
+    if (!status.ok() || campaign->options().ShouldStop()) return status;
+    state->set_stages_done(state->stages_done() + 1);
+    if (status = campaign->Save(); !status.ok()) return status;
   }
   const bool is_void = state->campaign().has_canary() && !state->campaign().canary().found();
   return is_void || campaign->options().ShouldStop() ? absl::OkStatus() : campaign->RunNewPlans();

@@ -54,10 +54,7 @@ Trial RandomPlans::TrialOf(uint64_t number) const {
     *(same == drawn->end() ? drawn->Add() : &*same) = pinned;
   }
   trial.set_twice(IsSelfChecked(number));
-  trial.set_cluster(settings.cluster());
-  trial.set_speed(settings.speed());
-  trial.set_system(settings.system());
-  if (settings.has_use()) *trial.mutable_use() = settings.use();
+  CopySystem(settings, &trial);
   return trial;
 }
 

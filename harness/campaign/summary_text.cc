@@ -269,11 +269,9 @@ std::string MarkdownSummary(const Campaign& campaign) {
                     FewSteps(cause, ""), "```\n</details>\n");
   }
   const Coverage& coverage = campaign.coverage();
-  const auto reached =
-      std::ranges::count_if(coverage.cells(), [](const Coverage::Cell& cell) { return cell.times() > 0; });
   absl::StrAppend(&text, "\n", PlansText(campaign), " in ", DurationText(campaign.seconds()), " (",
                   absl::StrFormat("%.1f", campaign.plans_per_second()), " a second), commit `",
-                  campaign.build().commit(), "`; ", reached, " of ", coverage.cells_size(),
+                  campaign.build().commit(), "`; ", NightOf(campaign).cells_reached(), " of ", coverage.cells_size(),
                   " pairs of snapshot phase and fault, ", coverage.probes_size(), " of ",
                   coverage.probes_size() + coverage.probes_never_reached_size(), " probes reached.\n");
   if (campaign.has_canary()) absl::StrAppend(&text, "\n", Plain(campaign.canary().explanation()), "\n");

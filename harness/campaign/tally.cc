@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -30,11 +31,18 @@ void AddCounts(const Map& counts, Map* total) {
   for (const auto& [name, count] : counts) (*total)[name] += count;
 }
 
-void AddNotWatched(const std::string& what, Tally* tally) {
-  auto* all = tally->mutable_not_watched();
-  if (std::find(all->begin(), all->end(), what) != all->end()) return;
-  *all->Add() = what;
-  std::sort(all->begin(), all->end());
+// Adds the fields that a run::Result and a Tally have in common.
+template <typename Observed>
+void AddObserved(const Observed& from, Tally* total) {
+  AddCounters(from.counters(), total->mutable_counters());
+  AddCounts(from.probes(), total->mutable_probes());
+  AddCounts(from.cells(), total->mutable_cells());
+  AddCounts(from.refused(), total->mutable_refused());
+  AddCounts(from.documented(), total->mutable_documented());
+  for (const auto& [fault, times] : from.recoveries()) run::AddTimes(times, &(*total->mutable_recoveries())[fault]);
+  std::set<std::string> not_watched(from.not_watched().begin(), from.not_watched().end());
+  not_watched.insert(total->not_watched().begin(), total->not_watched().end());
+  *total->mutable_not_watched() = {not_watched.begin(), not_watched.end()};
 }
 
 // Calls `visit` with each count's field. By reflection, so that a new count needs no line here.
@@ -138,14 +146,8 @@ std::vector<Count> CountsOf(const run::Counters& counters) {
 
 void AddReport(const JudgedPlan& judged, const TrialReport& report, Tally* tally) {
   const run::Result& result = report.result();
-  AddCounters(result.counters(), tally->mutable_counters());
-  AddCounts(result.probes(), tally->mutable_probes());
-  AddCounts(result.cells(), tally->mutable_cells());
-  AddCounts(result.refused(), tally->mutable_refused());
-  AddCounts(result.documented(), tally->mutable_documented());
-  for (const std::string& what : result.not_watched()) AddNotWatched(what, tally);
+  AddObserved(result, tally);
   for (const std::string& judge : result.silent_judges()) ++(*tally->mutable_silent_judges())[judge];
-  for (const auto& [fault, times] : result.recoveries()) run::AddTimes(times, &(*tally->mutable_recoveries())[fault]);
   if (judged.self_checked) tally->set_self_checked(tally->self_checked() + 1);
   tally->set_samples(tally->samples() + report.samples());
   tally->set_rocksdb_samples(tally->rocksdb_samples() + report.rocksdb_samples());
@@ -176,14 +178,8 @@ void SetSystem(const plan::Capabilities& system, Tally* tally) {
 void AddTally(const Tally& tally, Tally* total) {
   if (total->phases().empty()) *total->mutable_phases() = tally.phases();
   if (total->faults().empty()) *total->mutable_faults() = tally.faults();
-  AddCounters(tally.counters(), total->mutable_counters());
-  AddCounts(tally.probes(), total->mutable_probes());
-  AddCounts(tally.cells(), total->mutable_cells());
-  AddCounts(tally.refused(), total->mutable_refused());
-  AddCounts(tally.documented(), total->mutable_documented());
+  AddObserved(tally, total);
   AddCounts(tally.silent_judges(), total->mutable_silent_judges());
-  for (const std::string& what : tally.not_watched()) AddNotWatched(what, total);
-  for (const auto& [fault, times] : tally.recoveries()) run::AddTimes(times, &(*total->mutable_recoveries())[fault]);
   for (const Tally::Profile& from : tally.profiles()) {
     Tally::Profile* to = ProfileOf(from.name(), total);
     to->set_passed(to->passed() + from.passed());

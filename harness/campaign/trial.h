@@ -36,6 +36,15 @@ struct TrialOptions {
   bool changes_a_row = false;
 };
 
+// Trial, FindingRecord and Settings name their system with the same four fields. This copies them.
+template <typename From, typename To>
+void CopySystem(const From& from, To* to) {
+  to->set_cluster(from.cluster());
+  to->set_speed(from.speed());
+  to->set_system(from.system());
+  if (from.has_use()) *to->mutable_use() = from.use();
+}
+
 // REQUIRES: the plan validates for the system. Crash points and runs twice need a deterministic system.
 TrialReport RunTrial(const Trial& trial, const TrialOptions& options);
 
@@ -49,9 +58,9 @@ bool IsFailure(const run::Result& result);
 // Keeps minimising from slipping from one bug to another.
 bool SameFailure(const run::Result& a, const run::Result& b);
 
-// "power loss of node 2 at its 17th file-system mutation"
-// No crash, but an operation of the disk that fails.
+// Returns whether the point is no crash, but an operation of the disk that fails.
 bool IsFailedOperation(const CrashPoint& point);
+// Returns "power loss of node 2 at its file-system mutation 17".
 std::string CrashPointText(const CrashPoint& point);
 
 }  // namespace holdfast::campaign

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -12,6 +11,7 @@
 #include "harness/campaign/speed/comparison.h"
 #include "harness/campaign/speed/measure.h"
 #include "harness/cli/commands.h"
+#include "harness/cli/common_options.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/stop_signal.h"
 #include "harness/cli/system_options.h"
@@ -60,11 +60,7 @@ int Bench(const BenchFlags& flags) {
   against_flags.system = flags.against;
   const absl::StatusOr<ChosenSystem> against = ChosenSystem::Make(against_flags);
   if (!against.ok()) return Fail(against.status());
-  std::ofstream json;
-  if (!flags.json_file.empty()) {
-    json.open(flags.json_file, std::ios::binary);
-    if (!json) return Fail(absl::InvalidArgumentError(absl::StrCat("--json ", flags.json_file, ": can't be written")));
-  }
+  if (absl::Status status = WriteOutput("--json", flags.json_file, ""); !status.ok()) return Fail(status);
   struct Side {
     std::string name;
     System* system;
@@ -92,11 +88,8 @@ int Bench(const BenchFlags& flags) {
   const std::vector<campaign::Difference> differences =
       campaign::Compare(sides[0].samples, sides[1].samples, flags.ratio_max);
   Print(flags, differences);
-  if (json.is_open()) {
-    json << JsonOf(flags, differences).dump(2) << "\n";
-    json.close();
-    if (!json) return Fail(absl::InternalError(absl::StrCat(flags.json_file, ": can't be written")));
-  }
+  const absl::Status written = WriteOutput("--json", flags.json_file, JsonOf(flags, differences).dump(2) + "\n");
+  if (!written.ok()) return Fail(absl::InternalError(written.message()));
   return std::ranges::any_of(differences, &campaign::Difference::is_slower) ? kExitFinding : kExitPass;
 }
 

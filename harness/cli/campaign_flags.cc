@@ -14,9 +14,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "harness/campaign/version/build_info.h"
 #include "harness/cli/common_options.h"
 #include "harness/cli/investigate.h"
-#include "harness/plan/generate/profile_set.h"
 #include "harness/report/report.h"
 #include "sut/base/prng.h"
 
@@ -26,11 +26,9 @@ namespace {
 // Draws a seed that no other machine draws, also if both are copies of one image that started at the same moment.
 uint64_t FreshSeed() {
   std::random_device random;
-  char host[256] = {};
-  gethostname(host, sizeof host - 1);
   const auto now = std::chrono::system_clock::now().time_since_epoch().count();
-  const uint64_t seed =
-      sut::Mix({random(), random(), sut::MixString(host), static_cast<uint64_t>(now), static_cast<uint64_t>(getpid())});
+  const uint64_t seed = sut::Mix(
+      {random(), random(), sut::MixString(HostName()), static_cast<uint64_t>(now), static_cast<uint64_t>(getpid())});
   // Short enough to be read aloud, and still without repetition on thousands of machines.
   return seed >> 16;
 }
@@ -105,11 +103,8 @@ absl::Status TakeStoredSettings(const CLI::App& command, CampaignFlags* flags) {
     return absl::InvalidArgumentError(absl::StrCat("--resume: ", flag, " is not that of the campaign in ",
                                                    flags->folder, "; leave it out, or start a new campaign"));
   }
-  flags->system.cluster = stored.cluster() == campaign::PROCESSES ? "process" : "sim";
-  flags->system.system = stored.system();
-  TakeUse(stored.use(), &flags->system);
-  if (const auto use = UseOf(flags->system)) *flags->options.settings.mutable_use() = *use;
-  flags->system.speed = std::max(1u, stored.speed());
+  TakeSystem(stored, &flags->system);
+  StoreSystem(flags->system, &flags->options.settings);
   if (IsProcesses(flags->system)) {
     flags->options.pool.timeout_ms = std::max(flags->options.pool.timeout_ms, kProcessTimeoutMs);
   }
@@ -167,7 +162,7 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
   campaign::Options* const options = &flags->options;
   campaign::Settings* const settings = &options->settings;
   const auto is_given = [&command](const char* flag) { return command.get_option(flag)->count() > 0; };
-  if (absl::Status status = CheckBugs(flags->bugs); !status.ok()) return status;
+  if (absl::Status status = CheckBugs(flags->bugs, flags->system.system); !status.ok()) return status;
   *settings->mutable_bugs() = {flags->bugs.begin(), flags->bugs.end()};
   for (const std::string& text : flags->pinned) {
     const size_t sign = text.find('=');
@@ -178,24 +173,15 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
     pinned->set_value(text.substr(sign + 1));
   }
   if (!flags->system.system.empty()) {
-    if (!flags->bugs.empty()) {
-      return absl::InvalidArgumentError(
-          "--bug: bugs can be planted only in the cluster of this project, not with --system");
-    }
     // Restores of other systems stop the whole cluster, and nothing but the replies tells the order of operations
     // there, so many small plans find more than few large ones.
     if (!is_given("--profile")) settings->set_profiles("general");
     if (!is_given("--minimize-seconds") && flags->system.save.empty()) {
-      options->minimize_ms_max = flags->system_minimize_ms;
+      options->minimize_ms_max = kSystemMinimizeMsMax;
     }
   }
-  if (IsProcesses(flags->system)) {
-    settings->set_cluster(campaign::PROCESSES);
-    settings->set_speed(flags->system.speed);
-    settings->set_system(flags->system.system);
-    if (!is_given("--plan-timeout")) options->pool.timeout_ms = kProcessTimeoutMs;
-  }
-  if (const auto use = UseOf(flags->system)) *settings->mutable_use() = *use;
+  StoreSystem(flags->system, settings);
+  if (IsProcesses(flags->system) && !is_given("--plan-timeout")) options->pool.timeout_ms = kProcessTimeoutMs;
   if (!flags->duration.empty()) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration("--duration", flags->duration);
     if (!duration.ok()) return duration.status();

@@ -21,6 +21,9 @@
 
 namespace holdfast::cli {
 
+// The default time for minimising in other systems, where each run takes seconds.
+inline constexpr int64_t kSystemMinimizeMsMax = 600'000;
+
 struct CampaignFlags {
   campaign::Options options;  // what the flags say of the runs; the other fields are completed into it
   std::string duration;
@@ -28,8 +31,7 @@ struct CampaignFlags {
   std::vector<std::string> bugs;
   std::vector<std::string> pinned;  // NAME=VALUE
   SystemFlags system;
-  int64_t system_minimize_ms = 600'000;  // the default for other systems, where each run takes seconds
-  std::string folder;                    // empty: nothing but findings is kept
+  std::string folder;  // empty: nothing but findings is kept
   bool resume = false;
   std::string known_file;
   uint64_t memory_mib = 2048;

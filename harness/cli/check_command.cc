@@ -8,15 +8,14 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_format.h"
 #include "harness/check/linearize/linearizability.h"
 #include "harness/check/linearize/start_value.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/file_limits.h"
 #include "harness/cli/history_file.h"
-#include "harness/cli/stop_signal.h"
 #include "harness/cli/transaction_check.h"
-#include "harness/history/jsonl.h"
 
 namespace holdfast::cli {
 namespace {
@@ -36,18 +35,6 @@ struct CheckFlags {
   TransactionFlags transactions;
 };
 
-// What became of one file.
-struct Judged {
-  std::string error;   // bad input
-  std::string remark;  // what was left out of the file
-  std::string hint;    // a flag with which a history that is wrong would be right
-  std::string model;
-  size_t operation_count = 0;
-  check::LinearizabilityResult result;
-  int64_t parse_us = 0;
-  int64_t check_us = 0;
-};
-
 // Partitions over threads: each takes the next one that nobody has.
 check::Executor ParallelExecutor(unsigned jobs) {
   if (jobs <= 1) return nullptr;
@@ -61,10 +48,6 @@ check::Executor ParallelExecutor(unsigned jobs) {
     work();
     for (std::thread& thread : threads) thread.join();
   };
-}
-
-int64_t MicrosecondsSince(Clock::time_point start) {
-  return std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - start).count();
 }
 
 // The initial value as the user writes it: nil is none.
@@ -134,111 +117,89 @@ std::string FindStart(const history::History& history, check::LinearizabilityOpt
          " before it was read; if it was there from the start, the history is linearizable: --initial=" + written;
 }
 
-Judged JudgeFile(HistoryFile* file, FileLimits& limits, const CheckFlags& flags, history::History* history) {
-  Judged judged;
-  const std::string& path = file->path();
-  const Clock::time_point start = Clock::now();
-  history::ImportOptions import_options{.model = flags.model,
-                                        .failed_cas_differed = flags.failed_cas_differed,
-                                        .stop = [&limits] { return limits.Reached(); }};
-  if (!flags.format.empty()) history::FormatFromName(flags.format, &import_options.format.emplace());
-  history::Imported imported;
-  const bool read = ReadHistory(file, import_options, &imported, &judged.error);
-  judged.parse_us = MicrosecondsSince(start);
-  if (limits.reached() != check::Limit::kNone) {
-    judged.error.clear();
-    judged.result.limit = limits.reached();
-    judged.result.reason = Reason(judged.result, limits) + "; the file was not read to its end";
-    return judged;
+// Adds a line of text that is also a field of the JSON object, unless it is empty.
+void AddDetail(const char* field, const std::string& line, CheckedFile* checked) {
+  if (line.empty()) return;
+  checked->details += "  " + line + "\n";
+  checked->fields[field] = line;
+}
+
+void TakeResult(const check::LinearizabilityResult& result, const std::string& reason, CheckedFile* checked) {
+  if (result.verdict == check::Verdict::kVacuous) checked->verdict = "vacuous";
+  if (const bool passes = result.verdict == check::Verdict::kPass; passes || result.verdict == check::Verdict::kFail) {
+    checked->code = passes ? kExitPass : kExitFinding;
+    checked->verdict = passes ? "linearizable" : "not linearizable";
   }
-  if (!read) return judged;
-  judged.remark = imported.remark;
-  judged.operation_count = imported.history.operations.size();
+  checked->fields.update({{"partitions", result.partition_count},
+                          {"partitions_unknown", result.unknown_count},
+                          {"configurations", result.work}});
+  if (!reason.empty()) checked->fields["reason"] = checked->reason = reason;
+}
+
+CheckedFile CheckOperations(HistoryFile* file, history::ImportOptions reading, const CheckFlags& flags,
+                            FileLimits& limits) {
+  const Clock::time_point start = Clock::now();
+  reading.stop = [&limits] { return limits.Reached(); };
+  history::Imported imported;
+  std::string error;
+  const bool read = ReadHistory(file, reading, &imported, &error);
+  CheckedFile checked{.read_us = MicrosecondsSince(start)};
+  if (limits.reached() != check::Limit::kNone) {
+    TakeResult({}, limits.Reason(limits.reached()) + "; the file was not read to its end", &checked);
+    return checked;
+  }
+  if (!read) return BadFile(error);
+  AddDetail("remark", imported.remark, &checked);
+  history::History& history = imported.history;
+  checked.count = history.operations.size();
   check::LinearizabilityOptions options;
-  if (judged.operation_count > 0) {
-    if (!ChooseModel(flags.model, imported, &options.model, &judged.error)) {
-      judged.error = path + ": " + judged.error;
-      return judged;
-    }
-    judged.model = check::ModelName(options.model);
+  if (checked.count > 0) {
+    if (!ChooseModel(flags.model, imported, &options.model, &error)) return BadFile(file->path() + ": " + error);
+    checked.model = check::ModelName(options.model);
   }
   const std::optional<std::string> initial = flags.initial.has_value() ? flags.initial : imported.initial;
   if (initial.has_value() && options.model == check::Model::kSet && *initial != "nil") {
-    judged.error = path + ": a set is empty at the start, so that --initial can only be nil";
-    return judged;
+    return BadFile(file->path() + ": a set is empty at the start, so that --initial can only be nil");
   }
-  options.initial = initial.has_value() ? InitialSymbol(*initial, &imported)
-                                        : check::DefaultStart(options.model, &imported.history.symbols);
-  *history = std::move(imported.history);
-  check::ReadNothingAsStart(options.model, options.initial, history);
+  options.initial =
+      initial.has_value() ? InitialSymbol(*initial, &imported) : check::DefaultStart(options.model, &history.symbols);
+  check::ReadNothingAsStart(options.model, options.initial, &history);
   options.limits.stop = [&limits] { return limits.TimeIsOver(); };
-  options.limits.bytes_max = flags.memory_limit_mib * (1 << 20) - history->ByteCount();
+  options.limits.bytes_max = flags.memory_limit_mib * (1 << 20) - history.ByteCount();
   options.executor = ParallelExecutor(flags.jobs == 0 ? std::thread::hardware_concurrency() : flags.jobs);
   const Clock::time_point checking = Clock::now();
-  judged.result = check::CheckLinearizability(*history, options);
-  judged.result.reason = Reason(judged.result, limits);
-  if (judged.result.verdict == check::Verdict::kFail && !initial.has_value())
-    judged.hint = FindStart(*history, options);
-  judged.check_us = MicrosecondsSince(checking);
-  return judged;
+  const check::LinearizabilityResult result = check::CheckLinearizability(history, options);
+  TakeResult(result, Reason(result, limits), &checked);
+  if (checked.code == kExitFinding && !initial.has_value()) AddDetail("hint", FindStart(history, options), &checked);
+  checked.judged_us = MicrosecondsSince(checking);
+  if (result.evidence && flags.json) checked.evidence_json = result.evidence->Json(history);
+  if (result.evidence && !flags.json) checked.details += result.evidence->Text(history);
+  return checked;
 }
 
-const char* Word(check::Verdict verdict) {
-  switch (verdict) {
-    case check::Verdict::kPass:
-      return "linearizable";
-    case check::Verdict::kFail:
-      return "not linearizable";
-    case check::Verdict::kVacuous:
-      return "vacuous";
-    case check::Verdict::kUnknown:
-      return "unknown";
-  }
-  return "";
+std::string TextOf(const std::string& path, const CheckedFile& checked) {
+  if (checked.code == kExitBadInput) return "";
+  return absl::StrFormat("%s: %s%s (%d %s, %s, read in %.1f ms, judged in %.1f ms)\n%s", path, checked.verdict,
+                         checked.reason.empty() ? "" : ": " + checked.reason, checked.count, checked.counted,
+                         checked.model.empty() ? "no model" : checked.model,
+                         static_cast<double>(checked.read_us) / 1000, static_cast<double>(checked.judged_us) / 1000,
+                         checked.details);
 }
 
-void PrintText(const std::string& path, const Judged& judged, const history::History& history) {
-  std::string line = path + ": " + Word(judged.result.verdict);
-  if (!judged.result.reason.empty()) line += ": " + judged.result.reason;
-  char figures[160];
-  std::snprintf(figures, sizeof(figures), " (%zu operations, %s, read in %.1f ms, judged in %.1f ms)",
-                judged.operation_count, judged.model.empty() ? "no model" : judged.model.c_str(),
-                static_cast<double>(judged.parse_us) / 1000, static_cast<double>(judged.check_us) / 1000);
-  std::printf("%s%s\n", line.c_str(), figures);
-  if (!judged.remark.empty()) std::printf("  %s\n", judged.remark.c_str());
-  if (!judged.hint.empty()) std::printf("  %s\n", judged.hint.c_str());
-  if (judged.result.evidence.has_value()) std::printf("%s", judged.result.evidence->Text(history).c_str());
-}
-
-void PrintJson(const std::string& path, const Judged& judged, const history::History& history) {
-  std::string line = "{\"file\":";
-  history::AppendJsonText(&line, path);
-  if (!judged.error.empty()) {
-    line += ",\"verdict\":\"bad input\",\"error\":";
-    history::AppendJsonText(&line, judged.error);
+std::string JsonOf(const std::string& path, const CheckedFile& checked) {
+  nlohmann::ordered_json json = {{"file", path}, {"verdict", checked.verdict}};
+  if (checked.code == kExitBadInput) {
+    json["error"] = checked.reason;
   } else {
-    if (!judged.remark.empty()) {
-      line += ",\"remark\":";
-      history::AppendJsonText(&line, judged.remark);
-    }
-    line += ",\"verdict\":\"" + std::string(Word(judged.result.verdict)) + "\",\"model\":";
-    history::AppendJsonText(&line, judged.model);
-    line += ",\"operations\":" + std::to_string(judged.operation_count) +
-            ",\"partitions\":" + std::to_string(judged.result.partition_count) +
-            ",\"partitions_unknown\":" + std::to_string(judged.result.unknown_count) +
-            ",\"configurations\":" + std::to_string(judged.result.work) +
-            ",\"read_us\":" + std::to_string(judged.parse_us) + ",\"judged_us\":" + std::to_string(judged.check_us);
-    if (!judged.result.reason.empty()) {
-      line += ",\"reason\":";
-      history::AppendJsonText(&line, judged.result.reason);
-    }
-    if (!judged.hint.empty()) {
-      line += ",\"hint\":";
-      history::AppendJsonText(&line, judged.hint);
-    }
-    if (judged.result.evidence.has_value()) line += ",\"evidence\":" + judged.result.evidence->Json(history);
+    json.update({{"model", checked.model},
+                 {checked.counted, checked.count},
+                 {"read_us", checked.read_us},
+                 {"judged_us", checked.judged_us}});
+    json.update(checked.fields);
   }
-  std::printf("%s}\n", line.c_str());
+  std::string line = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  if (!checked.evidence_json.empty()) line.insert(line.size() - 1, ",\"evidence\":" + checked.evidence_json);
+  return line + "\n";
 }
 
 int CheckFiles(const CheckFlags& flags) {
@@ -246,49 +207,26 @@ int CheckFiles(const CheckFlags& flags) {
   check::Workload workload;
   if (!flags.model.empty() && !check::ModelFromName(flags.model, &model) &&
       !check::WorkloadFromName(flags.model, &workload)) {
-    std::fprintf(stderr, "holdfast: unknown model '%s'; there are:", flags.model.c_str());
-    for (int i = 0; i < check::kModelCount; ++i) {
-      std::fprintf(stderr, " %s", std::string(check::ModelName(static_cast<check::Model>(i))).c_str());
-    }
-    std::fprintf(stderr, " %s\n", check::WorkloadNames().c_str());
-    return kExitBadInput;
+    std::string names;
+    for (int i = 0; i < check::kModelCount; ++i) names.append(check::ModelName(static_cast<check::Model>(i))) += ' ';
+    return Refuse("unknown model '" + flags.model + "'; there are: " + names + check::WorkloadNames());
   }
-  history::Format format;
-  if (!flags.format.empty() && !history::FormatFromName(flags.format, &format)) {
-    std::fprintf(stderr, "holdfast: unknown format '%s'; there are: %s\n", flags.format.c_str(),
-                 history::FormatNames().c_str());
-    return kExitBadInput;
-  }
-  bool finding = false, bad_input = false, inconclusive = false;
+  history::ImportOptions reading{.model = flags.model, .failed_cas_differed = flags.failed_cas_differed};
+  if (absl::Status status = SetFormat(flags.format, &reading); !status.ok()) return Fail(status);
+  ExitCode code = kExitPass;
   for (const std::string& path : flags.files) {
     FileLimits limits(flags.time_limit_s, flags.memory_limit_mib);
     HistoryFile file(path, [&limits] { return limits.Reached(); });
-    if (const std::optional<check::Workload> transactions = TransactionWorkload(flags.model, flags.format, &file)) {
-      const int status = CheckTransactionHistory(&file, *transactions, flags.transactions, flags.json, limits);
-      finding |= status == kExitFinding;
-      bad_input |= status == kExitBadInput;
-      inconclusive |= status == kExitInconclusive;
-      continue;
-    }
-    history::History history;
-    const Judged judged = JudgeFile(&file, limits, flags, &history);
-    if (flags.json) {
-      PrintJson(path, judged, history);
-    } else if (judged.error.empty()) {
-      PrintText(path, judged, history);
-    }
+    const std::optional<check::Workload> transactions = TransactionWorkload(flags.model, flags.format, &file);
+    const CheckedFile checked = transactions ? CheckTransactionHistory(&file, *transactions, flags.transactions, limits)
+                                             : CheckOperations(&file, reading, flags, limits);
+    absl::PrintF("%s", flags.json ? JsonOf(path, checked) : TextOf(path, checked));
     std::fflush(stdout);
-    if (!judged.error.empty()) {
-      std::fprintf(stderr, "holdfast: %s\n", judged.error.c_str());
-      bad_input = true;
-      continue;
-    }
-    finding |= judged.result.verdict == check::Verdict::kFail;
-    inconclusive |=
-        judged.result.verdict == check::Verdict::kUnknown || judged.result.verdict == check::Verdict::kVacuous;
+    if (checked.code == kExitBadInput) Refuse(checked.reason);
+    // A violation is worth more than a file that could not be read.
+    code = code == kExitFinding || checked.code == kExitFinding ? kExitFinding : Graver(code, checked.code);
   }
-  // A violation is worth more than a file that could not be read, and that more than one left undecided.
-  return finding ? kExitFinding : bad_input ? kExitBadInput : inconclusive ? kExitInconclusive : kExitPass;
+  return code;
 }
 
 }  // namespace

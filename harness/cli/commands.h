@@ -25,9 +25,7 @@ void AddReportCommand(CLI::App& app, int* exit_code);
 void AddRunCommand(CLI::App& app, int* exit_code);
 void AddSystemsCommand(CLI::App& app, int* exit_code);
 
-void AddDetectCommand(CLI::App* bugs, int* exit_code);   // in explain_command.cc
-void AddHuntCommand(CLI::App* bugs, int* exit_code);     // in hunt_command.cc
-void AddMomentsCommand(CLI::App* bugs, int* exit_code);  // in explain_command.cc
+void AddHuntCommand(CLI::App* bugs, int* exit_code);
 
 }  // namespace holdfast::cli
 

@@ -12,11 +12,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "faults/bug_catalogue.h"
-#include "harness/campaign/finding.h"
+#include "harness/campaign/text_file.h"
 #include "harness/cli/terminal.h"
-#include "harness/intree/capabilities.h"
 #include "harness/plan/generate/profile_set.h"
-#include "harness/plan/plan_text.h"
 
 namespace holdfast::cli {
 namespace {
@@ -48,10 +46,6 @@ void AddBugOption(CLI::App* command, std::vector<std::string>* bugs) {
 void AddBugArguments(CLI::App* command, std::vector<std::string>* bugs) {
   command->add_option("NAME", *bugs, "Which bugs, by name or number (see: holdfast bugs list)")
       ->transform(NameOfNumber, "");
-}
-
-void AddProfileOption(CLI::App* command, std::string* profile) {
-  command->add_option("--profile", *profile, "What random plans look like")->type_name("NAME")->capture_default_str();
 }
 
 void AddProfilesOption(CLI::App* command, std::string* profiles) {
@@ -91,6 +85,11 @@ void AddMinimizeOption(CLI::App* command, int64_t* minimize_ms_max) {
       ->default_str(absl::StrCat(*minimize_ms_max / 1000));
 }
 
+absl::Status WriteOutput(const std::string& flag, const std::string& file, const std::string& text) {
+  const absl::Status status = file.empty() ? absl::OkStatus() : campaign::WriteText(file, text);
+  return status.ok() ? status : absl::InvalidArgumentError(absl::StrCat(flag, " ", status.message()));
+}
+
 bool CanWriteTo(const std::string& folder) {
   // The folder is made only when there is something to write, so its nearest parent tells.
   std::error_code error;
@@ -110,7 +109,11 @@ CLI::Option* AddOutOption(CLI::App* command, std::string* directory) {
       ->capture_default_str();
 }
 
-absl::Status CheckBugs(const std::vector<std::string>& names) {
+absl::Status CheckBugs(const std::vector<std::string>& names, const std::string& system) {
+  if (!names.empty() && !system.empty()) {
+    return absl::InvalidArgumentError(
+        "--bug: bugs can be planted only in the cluster of this project, not with --system");
+  }
   for (const std::string& name : names) {
     if (sut::BugFromName(name)) continue;
     std::vector<std::string> known;

@@ -20,7 +20,6 @@ namespace holdfast::cli {
 void AddBugOption(CLI::App* command, std::vector<std::string>* bugs);
 // NAME..., the same as arguments.
 void AddBugArguments(CLI::App* command, std::vector<std::string>* bugs);
-void AddProfileOption(CLI::App* command, std::string* profile);
 // For campaigns: several profiles may take turns.
 void AddProfilesOption(CLI::App* command, std::string* profiles);
 void AddGuidedOption(CLI::App* command, campaign::Settings* settings);
@@ -36,12 +35,14 @@ CLI::Option* AddOutOption(CLI::App* command, std::string* directory);
 // The most plans of one campaign. A negative number would be read as a larger one.
 inline constexpr uint64_t kPlansMax = 1'000'000'000'000;
 
-// An unknown name lists the known ones.
-absl::Status CheckBugs(const std::vector<std::string>& names);
+// An unknown name lists the known ones. A system of --system has none.
+absl::Status CheckBugs(const std::vector<std::string>& names, const std::string& system = "");
 absl::StatusOr<plan::Profile> FindProfile(const std::string& name);
 // "90", "90s", "5m", "1h".
 absl::StatusOr<std::chrono::milliseconds> ParseDuration(const std::string& flag, const std::string& text);
 
+// Writes the file that the flag names, if it names one.
+absl::Status WriteOutput(const std::string& flag, const std::string& file, const std::string& text);
 // Returns whether the folder can be written to, or can be made.
 bool CanWriteTo(const std::string& folder);
 

@@ -45,28 +45,23 @@ void PrintDetails(const std::string& where, const run::Result& result) {
 }
 
 int Compare(const CompareFlags& flags) {
-  if (absl::Status status = CheckBugs(flags.bugs); !status.ok()) return Fail(status);
-  absl::StatusOr<LoadedTrial> loaded = LoadTrial(flags.path, flags.system_flags);
+  SystemFlags in_processes = flags.system_flags;
+  in_processes.cluster = "process";
+  // The plan is only read here, so no files of servers are kept.
+  SystemFlags reading = in_processes;
+  reading.keep_data = false;
+  const absl::StatusOr<LoadedTrial> loaded = LoadTrial(flags.path, reading, flags.bugs);
   if (!loaded.ok()) return Fail(loaded.status());
-  campaign::Trial* const trial = &loaded->trial;
-  for (const std::string& bug : flags.bugs) trial->mutable_plan()->add_bugs(bug);
-  const absl::StatusOr<ChosenSystem> simulated_system = ChosenSystem::Make({});
-  if (!simulated_system.ok()) return Fail(simulated_system.status());
-  SystemFlags process_flags = flags.system_flags;
-  process_flags.cluster = "process";
-  const absl::StatusOr<ChosenSystem> process_system = ChosenSystem::Make(process_flags);
-  if (!process_system.ok()) return Fail(process_system.status());
-  const campaign::IsolatedOptions isolated{.timeout_ms = flags.timeout_ms, .should_stop = StopRequested};
   std::vector<run::Result> results;
-  for (const campaign::ClusterKind where : {campaign::SIMULATION, campaign::PROCESSES}) {
-    campaign::Trial one = *trial;
-    one.set_cluster(where);
-    one.set_speed(flags.system_flags.speed);
-    if (where == campaign::PROCESSES) one.clear_crash_point();
-    System* const system = where == campaign::PROCESSES ? process_system->get() : simulated_system->get();
-    absl::StatusOr<campaign::TrialReport> report = campaign::RunIsolated(one, {.system = system}, isolated);
+  for (const SystemFlags& where : {SystemFlags(), in_processes}) {
+    const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(where);
+    if (!system.ok()) return Fail(system.status());
+    campaign::Trial trial = loaded->trial;
+    if (IsProcesses(where)) trial.clear_crash_point();
+    const auto report = campaign::RunIsolated(trial, {.system = system->get()},
+                                              {.timeout_ms = flags.timeout_ms, .should_stop = StopRequested});
     if (!report.ok()) return Fail(report.status());
-    results.push_back(std::move(*report->mutable_result()));
+    results.push_back(report->result());
   }
   const run::Result& simulated = results[0];
   const run::Result& real = results[1];
@@ -75,7 +70,8 @@ int Compare(const CompareFlags& flags) {
   PrintCounts(simulated.counters(), real.counters());
   PrintDetails("sim", simulated);
   PrintDetails("process", real);
-  if (trial->has_crash_point()) absl::PrintF("refused: the finding's crash point is one of the simulator's disk\n");
+  if (loaded->trial.has_crash_point())
+    absl::PrintF("refused: the finding's crash point is one of the simulator's disk\n");
   // Two findings are one, and a finding outweighs what is inconclusive.
   const ExitCode codes[] = {ExitCodeOf(simulated.verdict()), ExitCodeOf(real.verdict())};
   if (std::ranges::find(codes, kExitFinding) != std::end(codes)) return kExitFinding;

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "harness/campaign/isolated.h"
 #include "harness/campaign/result_text.h"
@@ -28,11 +27,11 @@ struct DebugFlags {
   int64_t timeout_ms = 60'000;
 };
 
-int GoOn(const DebugFlags& flags, const campaign::Trial& trial, const report::RunsOptions& options, int64_t at_us) {
+int GoOn(const DebugFlags& flags, const campaign::Trial& trial, const campaign::Options& options, int64_t at_us) {
   const absl::StatusOr<campaign::Trial> other = report::WithOtherSteps(trial, at_us, flags.steps, options);
   if (!other.ok()) return Fail(other.status());
-  const auto report = campaign::RunIsolated(*other, {.system = options.system, .keep_timeline = true},
-                                            {.timeout_ms = options.timeout_ms, .should_stop = StopRequested});
+  const auto report =
+      campaign::RunIsolated(*other, {.system = options.system, .keep_timeline = true}, options.isolated());
   if (!report.ok()) return Fail(report.status());
   const run::Result& result = report->result();
   absl::PrintF("%s%s%s\n", result.timeline(), campaign::ViolationsText(result),
@@ -43,8 +42,8 @@ int GoOn(const DebugFlags& flags, const campaign::Trial& trial, const report::Ru
 int Debug(const DebugFlags& flags) {
   const absl::StatusOr<LoadedTrial> loaded = LoadSimulatedTrial(flags.path);
   if (!loaded.ok()) return Fail(loaded.status());
-  const report::RunsOptions options{
-      .system = loaded->system.get(), .timeout_ms = flags.timeout_ms, .should_stop = StopRequested};
+  const campaign::Options options{
+      .system = loaded->system.get(), .pool = {.timeout_ms = flags.timeout_ms}, .should_stop = StopRequested};
   const auto at_us = static_cast<int64_t>(std::llround(flags.at_s * 1e6));
   if (!flags.steps.empty()) return GoOn(flags, loaded->trial, options, at_us);
   const absl::StatusOr<std::string> state = report::StateAt(loaded->trial, at_us, options);

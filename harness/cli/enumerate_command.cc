@@ -71,7 +71,7 @@ int EnumeratePoints(EnumerateFlags* flags) {
   campaign::EnumerateOptions& points = flags->points;
   const uint32_t nodes = plan->shape().nodes();
   if (points.node && (*points.node < 1 || *points.node > nodes)) {
-    return Fail(absl::InvalidArgumentError(absl::StrCat("--node ", *points.node, ": the plan has nodes 1 to ", nodes)));
+    return Refuse(absl::StrCat("--node ", *points.node, ": the plan has nodes 1 to ", nodes));
   }
   for (const std::string& bug : flags->bugs) plan->add_bugs(bug);
   if (flags->kind == "process-death") points.kinds = {fault::Crash::PROCESS_DEATH};

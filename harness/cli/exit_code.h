@@ -3,7 +3,7 @@
 #ifndef HARNESS_CLI_EXIT_CODE_H_
 #define HARNESS_CLI_EXIT_CODE_H_
 
-#include <string_view>
+#include <string>
 
 #include "absl/status/status.h"
 #include "harness/run/result.pb.h"
@@ -26,6 +26,8 @@ ExitCode Graver(ExitCode a, ExitCode b);
 
 // Prints the error as one line on stderr. What the user gave was wrong, or else this program was.
 ExitCode Fail(const absl::Status& status);
+// Prints why the input is bad.
+inline ExitCode Refuse(const std::string& why) { return Fail(absl::InvalidArgumentError(why)); }
 
 }  // namespace holdfast::cli
 

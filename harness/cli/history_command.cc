@@ -22,27 +22,16 @@ struct ConvertFlags {
 
 int Convert(const ConvertFlags& flags) {
   history::ImportOptions options{.failed_cas_differed = flags.failed_cas_differed};
-  if (!flags.from.empty()) {
-    if (!history::FormatFromName(flags.from, &options.format.emplace())) {
-      std::fprintf(stderr, "holdfast: unknown format '%s'; there are: %s\n", flags.from.c_str(),
-                   history::FormatNames().c_str());
-      return kExitBadInput;
-    }
-  }
+  if (absl::Status status = SetFormat(flags.from, &options); !status.ok()) return Fail(status);
+  HistoryFile input(flags.input, nullptr);
   history::Imported imported;
   std::string error;
-  if (!ReadHistoryFile(flags.input, options, &imported, &error)) {
-    std::fprintf(stderr, "holdfast: %s\n", error.c_str());
-    return kExitBadInput;
-  }
+  if (!ReadHistory(&input, options, &imported, &error)) return Refuse(error);
   if (!imported.remark.empty()) {
     std::fprintf(stderr, "holdfast: %s: %s\n", flags.input.c_str(), imported.remark.c_str());
   }
   std::FILE* const file = flags.output == "-" ? stdout : std::fopen(flags.output.c_str(), "wb");
-  if (file == nullptr) {
-    std::fprintf(stderr, "holdfast: %s: cannot be written\n", flags.output.c_str());
-    return kExitBadInput;
-  }
+  if (file == nullptr) return Refuse(flags.output + ": cannot be written");
   const auto write = [file](std::string_view text) { std::fwrite(text.data(), 1, text.size(), file); };
   if (flags.to == "jsonl") {
     history::WriteJsonl(imported.history, {imported.model, imported.initial}, write);

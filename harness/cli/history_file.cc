@@ -34,23 +34,23 @@ std::string HistoryFile::Problem() const {
   return "";
 }
 
+std::string HistoryFile::ErrorText(const history::ParseError& error) const {
+  return path_ + ":" + std::to_string(error.line) + ":" + std::to_string(error.column) + ": " + error.message;
+}
+
 bool ReadHistory(HistoryFile* file, const history::ImportOptions& options, history::Imported* imported,
                  std::string* error) {
   history::ParseError parse_error;
   const bool read = file->source() != nullptr && history::Import(file->source(), options, imported, &parse_error);
   *error = file->Problem();
   if (!error->empty()) return false;
-  if (!read) {
-    *error = file->path() + ":" + std::to_string(parse_error.line) + ":" + std::to_string(parse_error.column) + ": " +
-             parse_error.message;
-  }
+  if (!read) *error = file->ErrorText(parse_error);
   return read;
 }
 
-bool ReadHistoryFile(const std::string& path, const history::ImportOptions& options, history::Imported* imported,
-                     std::string* error) {
-  HistoryFile file(path, options.stop);
-  return ReadHistory(&file, options, imported, error);
+absl::Status SetFormat(const std::string& name, history::ImportOptions* options) {
+  if (name.empty() || history::FormatFromName(name, &options->format.emplace())) return absl::OkStatus();
+  return absl::InvalidArgumentError("unknown format '" + name + "'; there are: " + history::FormatNames());
 }
 
 }  // namespace holdfast::cli

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "harness/history/import.h"
 #include "harness/history/text_source.h"
 
@@ -23,6 +24,7 @@ class HistoryFile {
   history::TextSource* source() { return source_.get(); }
   // Why the file was not read to its end, as one line for the user; empty: it was.
   std::string Problem() const;
+  std::string ErrorText(const history::ParseError& error) const;
 
  private:
   struct Closer {
@@ -40,8 +42,9 @@ class HistoryFile {
 // Reads a history. False: *error is one line for the user.
 bool ReadHistory(HistoryFile* file, const history::ImportOptions& options, history::Imported* imported,
                  std::string* error);
-bool ReadHistoryFile(const std::string& path, const history::ImportOptions& options, history::Imported* imported,
-                     std::string* error);
+
+// Takes the value of --format, which may be empty. An unknown one lists the known ones.
+absl::Status SetFormat(const std::string& name, history::ImportOptions* options);
 
 }  // namespace holdfast::cli
 

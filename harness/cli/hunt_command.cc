@@ -2,7 +2,6 @@
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -119,15 +118,7 @@ nlohmann::ordered_json HuntJson(const campaign::HuntResult& hunt) {
   return json;
 }
 
-absl::Status WriteText(const std::string& flag, const std::string& file, const std::string& text) {
-  std::ofstream out(file);
-  out << text;
-  out.close();
-  return out ? absl::OkStatus() : absl::InvalidArgumentError(absl::StrCat(flag, " ", file, ": can't be written"));
-}
-
 absl::Status WriteJson(const HuntFlags& flags, const std::vector<Row>& rows) {
-  if (flags.json_file.empty()) return absl::OkStatus();
   const campaign::Settings& settings = flags.options.settings;
   nlohmann::ordered_json json = {{"format_version", 1},
                                  {"seed", settings.seed()},
@@ -143,18 +134,15 @@ absl::Status WriteJson(const HuntFlags& flags, const std::vector<Row>& rows) {
     json["bugs"].push_back(std::move(bug));
   }
   // What a run told need not be UTF-8: keys and values of plans are bytes.
-  return WriteText("--json", flags.json_file,
-                   json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n");
+  return WriteOutput("--json", flags.json_file,
+                     json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n");
 }
 
 // --- The hunt
 
 // Everything that can be wrong is noticed before anything is run.
 absl::Status Prepare(const HuntFlags& flags, campaign::Options* options, campaign::Options* plain) {
-  if (IsProcesses(flags.system_flags)) {
-    options->settings.set_cluster(campaign::PROCESSES);
-    options->settings.set_speed(flags.system_flags.speed);
-  }
+  StoreSystem(flags.system_flags, &options->settings);
   absl::Status valid = plan::ProfileSet::Named(options->settings.profiles()).status();
   valid.Update(SetBudget("--budget", flags.budget, options));
   // The same search with plain plans; not minimised.
@@ -182,8 +170,8 @@ absl::Status HuntOne(const HuntFlags& flags, const campaign::Options& options, c
   }
   if (flags.plan_directory.empty() || !row->hunt.found) return absl::OkStatus();
   // As scenarios/regressions/bugs/ keeps them.
-  return WriteText("--plans-to", absl::StrCat(flags.plan_directory, "/", row->name(), ".plan"),
-                   plan::PrintPlan(row->hunt.minimal.plan()));
+  return WriteOutput("--plans-to", absl::StrCat(flags.plan_directory, "/", row->name(), ".plan"),
+                     plan::PrintPlan(row->hunt.minimal.plan()));
 }
 
 int RunHunt(const HuntFlags& flags) {

@@ -7,11 +7,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/campaign/finding.h"
+#include "harness/cli/common_options.h"
 #include "harness/plan/plan_text.h"
 
 namespace holdfast::cli {
 
-absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags& flags) {
+absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags& flags,
+                                      const std::vector<std::string>& bugs) {
   LoadedTrial loaded;
   loaded.path = path;
   loaded.system_flags = flags;
@@ -19,12 +21,10 @@ absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags
   if (std::filesystem::is_directory(path, error)) {
     absl::StatusOr<campaign::FindingRecord> record = campaign::ReadFindingRecord(path);
     if (!record.ok()) return record.status();
-    loaded.system_flags.cluster = record->cluster() == campaign::PROCESSES ? "process" : "sim";
-    loaded.system_flags.system = record->system();
-    TakeUse(record->use(), &loaded.system_flags);
-    loaded.system_flags.speed = std::max(1U, record->speed());
+    TakeSystem(*record, &loaded.system_flags);
     loaded.record = *std::move(record);
   }
+  if (absl::Status status = CheckBugs(bugs, loaded.system_flags.system); !status.ok()) return status;
   absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(loaded.system_flags);
   if (!system.ok()) return system.status();
   loaded.system = *std::move(system);
@@ -33,17 +33,13 @@ absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags
     absl::StatusOr<campaign::Trial> trial = campaign::ReadFinding(path, *loaded.record, capabilities);
     if (!trial.ok()) return trial.status();
     loaded.trial = *std::move(trial);
-    if (const auto use = UseOf(loaded.system_flags)) *loaded.trial.mutable_use() = *use;
-    return loaded;
+  } else {
+    absl::StatusOr<plan::Plan> plan = plan::LoadPlan(path, capabilities);
+    if (!plan.ok()) return plan.status();
+    *loaded.trial.mutable_plan() = *std::move(plan);
   }
-  absl::StatusOr<plan::Plan> plan = plan::LoadPlan(path, capabilities);
-  if (!plan.ok()) return plan.status();
-  *loaded.trial.mutable_plan() = *std::move(plan);
-  if (!IsProcesses(loaded.system_flags)) return loaded;
-  loaded.trial.set_cluster(campaign::PROCESSES);
-  loaded.trial.set_system(loaded.system_flags.system);
-  if (const auto use = UseOf(loaded.system_flags)) *loaded.trial.mutable_use() = *use;
-  loaded.trial.set_speed(loaded.system_flags.speed);
+  StoreSystem(loaded.system_flags, &loaded.trial);
+  for (const std::string& bug : bugs) loaded.trial.mutable_plan()->add_bugs(bug);
   return loaded;
 }
 
@@ -82,15 +78,6 @@ absl::StatusOr<std::vector<std::string>> PlanFilesOf(const std::vector<std::stri
     files.insert(files.end(), found->begin(), found->end());
   }
   return files;
-}
-
-absl::Status PlantBugs(const std::vector<std::string>& bugs, LoadedTrial* loaded) {
-  if (!bugs.empty() && !loaded->system_flags.system.empty()) {
-    return absl::InvalidArgumentError(
-        "--bug: bugs can be planted only in the cluster of this project, not with --system");
-  }
-  for (const std::string& bug : bugs) loaded->trial.mutable_plan()->add_bugs(bug);
-  return absl::OkStatus();
 }
 
 }  // namespace holdfast::cli

@@ -22,8 +22,9 @@ struct LoadedTrial {
 };
 
 // `path` is a plan file, which runs where the flags say, or a finding's folder: its minimal plan runs where it was
-// found.
-absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags& flags);
+// found. The bugs of --bug are planted in it.
+absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags& flags,
+                                      const std::vector<std::string>& bugs = {});
 
 // The same for commands that repeat a run exactly, which only the simulator can. InvalidArgument: it is the finding of
 // a run on real servers.
@@ -34,9 +35,6 @@ absl::StatusOr<std::vector<std::string>> PlanFilesIn(const std::string& folder);
 // Returns the paths with each folder of plans replaced by its plan files, *.plan and *.textproto, in the order of their
 // names. The folder of a finding stays as it is. InvalidArgument: a folder has no plans.
 absl::StatusOr<std::vector<std::string>> PlanFilesOf(const std::vector<std::string>& paths);
-
-// Plants the bugs of --bug in the plan. InvalidArgument: the system has no such bugs. REQUIRES: CheckBugs accepts them.
-absl::Status PlantBugs(const std::vector<std::string>& bugs, LoadedTrial* loaded);
 
 }  // namespace holdfast::cli
 

@@ -77,17 +77,12 @@ int Main(int argc, char** argv) {
     app.parse(argc, argv);
   } catch (const CLI::Success& help) {
     return app.exit(help);
-  } catch (const CLI::RequiredError& error) {
-    // CLI11 misses a command before it sees that what stands there is none.
-    if (argc > 1 && argv[1][0] != '-' && app.get_subcommands().empty()) {
-      absl::FPrintF(stderr, "holdfast: no such command: %s%s (--help says more)\n", argv[1], Suggestion(app));
-    } else {
-      absl::FPrintF(stderr, "holdfast: %s%s (--help says more)\n", error.what(), Suggestion(app));
-    }
-    return kExitBadInput;
   } catch (const CLI::ParseError& error) {
-    absl::FPrintF(stderr, "holdfast: %s%s (--help says more)\n", error.what(), Suggestion(app));
-    return kExitBadInput;
+    // CLI11 misses a command before it sees that what stands there is none.
+    const bool is_no_command =
+        error.get_name() == "RequiredError" && argc > 1 && argv[1][0] != '-' && app.get_subcommands().empty();
+    const std::string why = is_no_command ? absl::StrCat("no such command: ", argv[1]) : error.what();
+    return Refuse(why + Suggestion(app) + " (--help says more)");
   }
   return exit_code;
 }

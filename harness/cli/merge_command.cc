@@ -2,7 +2,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_format.h"
 #include "harness/campaign/merge.h"
 #include "harness/campaign/summary_text.h"
 #include "harness/cli/campaign_flags.h"
@@ -28,10 +27,7 @@ int Merge(const MergeFlags& flags) {
   const auto folder = campaign::CampaignFolder::Open(flags.out, FolderOptionsOf(CampaignFlags().disk_mib));
   if (!folder.ok()) return Fail(folder.status());
   const absl::StatusOr<campaign::Campaign> merged = campaign::MergeCampaigns(*parts, *known, folder->get());
-  if (!merged.ok()) {
-    Fail(merged.status());
-    return kExitInternalError;
-  }
+  if (!merged.ok()) return Fail(absl::InternalError(merged.status().message()));
   PrintForPeople(campaign::ChatText(*merged, flags.out));
   return ExitCodeOf(merged->verdict());
 }

@@ -1,5 +1,4 @@
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <string>
 
@@ -28,38 +27,28 @@ struct MinimizeFlags {
   SystemFlags system_flags;
 };
 
-absl::Status WritePlan(const plan::Plan& plan, const std::string& path) {
-  std::ofstream file(path, std::ios::binary);
-  file << plan::PrintPlan(plan);
-  file.close();
-  return file ? absl::OkStatus() : absl::UnavailableError(absl::StrCat(path, ": cannot be written"));
-}
-
 // Real servers need not fail each time, so a finding of theirs is taken at its word.
 absl::StatusOr<campaign::TrialReport> FailureOf(const LoadedTrial& loaded, const campaign::Options& options) {
   if (!loaded.record || !IsProcesses(loaded.system_flags)) {
     return campaign::RunIsolated(loaded.trial, {.system = options.system}, options.isolated());
   }
   campaign::TrialReport report;
-  report.mutable_result()->set_verdict(loaded.record->verdict());
-  *report.mutable_result()->mutable_violations() = loaded.record->violations();
+  *report.mutable_result() = campaign::RecordedResult(*loaded.record);
   return report;
 }
 
 int Minimize(const MinimizeFlags& flags) {
-  if (absl::Status status = CheckBugs(flags.bugs); !status.ok()) return Fail(status);
-  absl::StatusOr<LoadedTrial> loaded = LoadTrial(flags.path, flags.system_flags);
+  absl::StatusOr<LoadedTrial> loaded = LoadTrial(flags.path, flags.system_flags, flags.bugs);
   if (!loaded.ok()) return Fail(loaded.status());
-  if (absl::Status status = PlantBugs(flags.bugs, &*loaded); !status.ok()) return Fail(status);
   const campaign::Trial& trial = loaded->trial;
   const SystemFlags& system_flags = loaded->system_flags;
   if (IsProcesses(system_flags) && system_flags.system.empty()) {
-    return Fail(absl::InvalidArgumentError(absl::StrCat(
-        flags.path, ": a finding in the servers of this project is not minimised; try its plan in the simulator")));
+    return Refuse(absl::StrCat(
+        flags.path, ": a finding in the servers of this project is not minimised; try its plan in the simulator"));
   }
   if (trial.has_crash_point()) {
-    return Fail(absl::InvalidArgumentError(absl::StrCat(
-        flags.path, ": a finding of a crash point is not minimised: with a step less, the point is another one")));
+    return Refuse(absl::StrCat(
+        flags.path, ": a finding of a crash point is not minimised: with a step less, the point is another one"));
   }
   campaign::Options options = flags.options;
   options.system = loaded->system.get();
@@ -85,12 +74,10 @@ int Minimize(const MinimizeFlags& flags) {
   absl::FPrintF(stderr, "%d steps of %d, %d runs%s\n", minimized->trial.plan().steps_size(), trial.plan().steps_size(),
                 minimized->runs,
                 minimized->is_minimal ? "" : ", stopped before the end; --minimize-seconds gives it more time");
-  if (flags.out.empty()) {
-    absl::PrintF("%s", plan::PrintPlan(minimized->trial.plan()));
-    return kExitPass;
-  }
-  if (absl::Status status = WritePlan(minimized->trial.plan(), flags.out); !status.ok()) return Fail(status);
-  return kExitPass;
+  const std::string text = plan::PrintPlan(minimized->trial.plan());
+  if (flags.out.empty()) absl::PrintF("%s", text);
+  const absl::Status written = WriteOutput("--out", flags.out, text);
+  return written.ok() ? kExitPass : Fail(written);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "harness/plan/generate/generator.h"
 #include "harness/plan/plan_text.h"
 #include "harness/plan/step_text.h"
+#include "harness/report/wording.h"
 
 namespace holdfast::cli {
 namespace {
@@ -78,10 +79,6 @@ steps { gap_us: 50000 salt: 5 when { probe: "tablet.restore.begun" } fault { pau
 steps { gap_us: 1500000 salt: 6 snapshot { restore { snapshot: 1 restoration: 1 } } }
 )";
 
-std::string Counted(uint64_t number, const std::string& thing) {
-  return absl::StrFormat("%d %s%s", number, thing, number == 1 ? "" : "s");
-}
-
 int DescribePlans(const PlanFlags& flags) {
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags.system_flags);
   if (!system.ok()) return Fail(system.status());
@@ -89,9 +86,9 @@ int DescribePlans(const PlanFlags& flags) {
     const absl::StatusOr<plan::Plan> plan = plan::LoadPlan(file, system->get()->capabilities());
     if (!plan.ok()) return Fail(plan.status());
     const plan::Shape& shape = plan->shape();
-    absl::PrintF("%s: %s, %s with %s each, %s of each tablet, %s\n", file, Counted(shape.nodes(), "node"),
-                 Counted(shape.tables(), "table"), Counted(shape.tablets_per_table(), "tablet"),
-                 Counted(shape.replication_factor(), "replica"), Counted(plan->clients(), "client"));
+    absl::PrintF("%s: %s, %s with %s each, %s of each tablet, %s\n", file, report::Counted(shape.nodes(), "node"),
+                 report::Counted(shape.tables(), "table"), report::Counted(shape.tablets_per_table(), "tablet"),
+                 report::Counted(shape.replication_factor(), "replica"), report::Counted(plan->clients(), "client"));
     for (const std::string& bug : plan->bugs()) absl::PrintF("  planted bug: %s\n", bug);
     uint64_t time_us = 0;
     int number = 0;
@@ -127,7 +124,9 @@ void AddPlanCommand(CLI::App& app, int* exit_code) {
   validate->callback([flags, exit_code] { *exit_code = ValidatePlans(*flags); });
   CLI::App* generate = plan->add_subcommand("generate", "Print the random plan of a seed");
   generate->add_option("--seed", flags->seed, "The plan's seed; a fresh one is drawn if there is none");
-  AddProfileOption(generate, &flags->profile);
+  generate->add_option("--profile", flags->profile, "What random plans look like")
+      ->type_name("NAME")
+      ->capture_default_str();
   AddBugOption(generate, &flags->bugs);
   AddSystemOption(generate, &flags->system_flags);
   generate->callback([flags, exit_code] { *exit_code = GenerateOne(*flags); });

@@ -13,7 +13,6 @@
 #include "harness/campaign/known_plans.h"
 #include "harness/campaign/result_text.h"
 #include "harness/campaign/version/build_info.h"
-#include "harness/cli/common_options.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/investigate.h"
 #include "harness/cli/load_trial.h"
@@ -28,10 +27,7 @@ using campaign::FindingRecord;
 // --- What replays of a finding say of it
 
 bool ShowsAgain(const run::Result& result, const FindingRecord& record) {
-  run::Result stored;
-  stored.set_verdict(record.verdict());
-  *stored.mutable_violations() = record.violations();
-  return campaign::SameFailure(result, stored);
+  return campaign::SameFailure(result, campaign::RecordedResult(record));
 }
 
 // How one replay compares with what the finding's folder says, in words.
@@ -47,10 +43,9 @@ std::string Compare(const run::Result& result, const FindingRecord& record) {
 
 // Says so if another build made the finding. Then a different digest or verdict can come from a change of the code.
 void CompareBuilds(const FindingRecord& record) {
-  if (!record.has_build()) return;
-  const BuildInfo found{record.build().version(), record.build().commit(), record.build().type()};
-  if (found == ThisBuild()) return;
-  absl::PrintF("build: this is holdfast %s; the finding was made by %s\n", BuildText(ThisBuild()), BuildText(found));
+  if (!record.has_build() || BuildText(record.build()) == BuildText(ThisBuild())) return;
+  absl::PrintF("build: this is holdfast %s; the finding was made by %s\n", BuildText(ThisBuild()),
+               BuildText(record.build()));
 }
 
 // Says what the replays of a finding show: that it is still there, that it is gone, or that they do not decide it.
@@ -160,14 +155,6 @@ class PlanRun {
   absl::Status broken_;
 };
 
-absl::StatusOr<LoadedTrial> Load(const std::string& path, const PlanRuns& runs) {
-  absl::StatusOr<LoadedTrial> loaded = LoadTrial(path, runs.system);
-  if (loaded.ok()) {
-    if (absl::Status status = PlantBugs(runs.bugs, &*loaded); !status.ok()) return status;
-  }
-  return loaded;
-}
-
 }  // namespace
 
 int RunPlans(const PlanRuns& runs) {
@@ -175,13 +162,13 @@ int RunPlans(const PlanRuns& runs) {
   if (!files.ok()) return Fail(files.status());
   // Nothing is run if one of them is wrong.
   for (const std::string& path : *files) {
-    if (const auto loaded = Load(path, runs); !loaded.ok()) return Fail(loaded.status());
+    if (const auto loaded = LoadTrial(path, runs.system, runs.bugs); !loaded.ok()) return Fail(loaded.status());
   }
   ExitCode code = kExitPass;
   std::map<ExitCode, int> counts;
   for (const std::string& path : *files) {
     if (files->size() > 1) absl::PrintF("%s\n", path);
-    const absl::StatusOr<LoadedTrial> loaded = Load(path, runs);
+    const absl::StatusOr<LoadedTrial> loaded = LoadTrial(path, runs.system, runs.bugs);
     const ExitCode one = loaded.ok() ? PlanRun(runs, *loaded).Run() : Fail(loaded.status());
     ++counts[one];
     code = Graver(code, one);

@@ -1,13 +1,12 @@
 #include <filesystem>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "harness/campaign/campaign_json.h"
+#include "harness/campaign/text_file.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/exit_code.h"
 #include "harness/report/report.h"
@@ -17,11 +16,9 @@ namespace {
 
 int MakeReport(const std::string& directory) {
   const std::string path = std::filesystem::path(directory) / "campaign.json";
-  const std::ifstream file(path, std::ios::binary);
-  if (!file) return Fail(absl::NotFoundError(absl::StrCat(path, ": can't be read; is this the folder of a campaign?")));
-  std::ostringstream text;
-  text << file.rdbuf();
-  const absl::StatusOr<campaign::Campaign> campaign = campaign::ParseCampaignJson(text.str(), path);
+  const absl::StatusOr<std::string> text = campaign::ReadText(path);
+  if (!text.ok()) return Refuse(path + ": can't be read; is this the folder of a campaign?");
+  const absl::StatusOr<campaign::Campaign> campaign = campaign::ParseCampaignJson(*text, path);
   if (!campaign.ok()) return Fail(campaign.status());
   if (const absl::Status status = report::WriteReport(*campaign, directory); !status.ok()) return Fail(status);
   absl::PrintF("%s\n", (std::filesystem::path(directory) / "report" / "index.html").string());

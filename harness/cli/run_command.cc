@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 
 #include "absl/strings/str_cat.h"
@@ -9,7 +8,6 @@
 #include "harness/cli/campaign_flags.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/common_options.h"
-#include "harness/cli/investigate.h"
 #include "harness/cli/plan_runs.h"
 #include "harness/cli/terminal.h"
 
@@ -18,37 +16,23 @@ namespace {
 
 constexpr uint64_t kDurationDefaultMs = 60'000;
 // In another system each run takes seconds. The findings of a campaign share the time for minimising, which is twice
-// that of the campaign within these limits: after a first minute, a user wants to read something soon.
+// that of the campaign between this and kSystemMinimizeMsMax: after a first minute, a user wants to read something
+// soon.
 constexpr int64_t kSystemMinimizeMsMin = 120'000;
-constexpr int64_t kSystemMinimizeMsMax = 600'000;
 
 struct RunFlags {
   CampaignFlags campaign;
-  std::string out = "findings";
   bool keep_as_found = false;
   std::optional<uint64_t> keep_going;
   std::string coverage_file;
-  bool verbose = false;
-  // With --plan.
-  std::vector<std::string> plan_files;
-  uint64_t times = 1;
-  bool strict = false;
+  PlanRuns plans;  // for --plan; a campaign takes --out and --verbose from it, too
 };
-
-absl::Status WriteCoverage(const std::string& file, const std::string& text) {
-  if (file.empty()) return absl::OkStatus();
-  std::ofstream out(file);
-  out << text << "\n";
-  out.close();
-  if (out) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("--coverage ", file, ": can't be written"));
-}
 
 // The causes come last, where they stay in sight.
 void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
   constexpr int kCausesShownMax = 5;
   const std::string& folder = flags.campaign.folder;
-  std::string text = campaign::TerminalText(result, flags.verbose);
+  std::string text = campaign::TerminalText(result, flags.plans.is_verbose);
   if (!folder.empty()) absl::StrAppend(&text, "report: ", folder, "/report/index.html\n");
   if (!result.command().empty()) absl::StrAppend(&text, "repeat it: ", result.command(), "\n");
   if (!folder.empty() && !result.interrupted().empty()) {
@@ -57,7 +41,8 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
   int open = 0;
   for (const campaign::Cause& cause : result.causes()) {
     if (cause.state() != campaign::Cause::NEW && cause.state() != campaign::Cause::STILL_THERE) continue;
-    if (++open <= kCausesShownMax) absl::StrAppend(&text, "\n", campaign::CauseText(cause, folder, flags.verbose));
+    if (++open <= kCausesShownMax)
+      absl::StrAppend(&text, "\n", campaign::CauseText(cause, folder, flags.plans.is_verbose));
   }
   if (open > kCausesShownMax) {
     absl::StrAppend(&text, "\nand ", open - kCausesShownMax, " more causes", folder.empty() ? "" : ": see summary.md",
@@ -68,14 +53,14 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
 
 int RunNewCampaign(const CLI::App& command, const RunFlags& flags) {
   // Before anything is run: it would be a pity to notice at the end.
-  if (absl::Status status = WriteCoverage(flags.coverage_file, "{}"); !status.ok()) return Fail(status);
+  if (absl::Status status = WriteOutput("--coverage", flags.coverage_file, "{}\n"); !status.ok()) return Fail(status);
   const auto stages = [](campaign::RunningCampaign* running) {
     if (absl::Status status = running->ReplayOpenCauses(); !status.ok()) return status;
     return running->RunNewPlans();
   };
   const auto print = [&flags](const campaign::Campaign& result, const campaign::Settings& settings) {
     PrintResult(result, flags);
-    return WriteCoverage(flags.coverage_file, campaign::CoverageJson(result, settings.profiles()));
+    return WriteOutput("--coverage", flags.coverage_file, campaign::CoverageJson(result, settings.profiles()) + "\n");
   };
   return RunCampaign(command, flags.campaign, stages, print);
 }
@@ -85,13 +70,13 @@ int Run(const CLI::App& command, RunFlags flags) {
   campaign::Options& options = campaign.options;
   if (absl::Status status = Complete(command, &campaign); !status.ok()) return Fail(status);
   campaign::Settings& settings = options.settings;
-  const bool is_new = !campaign.resume && flags.plan_files.empty();
+  const bool is_new = !campaign.resume && flags.plans.paths.empty();
   if (is_new && settings.plans() == 0 && settings.duration_ms() == 0) settings.set_duration_ms(kDurationDefaultMs);
   // A user's backup is repaired one mistake at a time, as the cluster of this project is.
   const bool is_other_system = !campaign.system.system.empty() && campaign.system.save.empty();
-  if (!CanWriteTo(flags.out)) {
+  if (!CanWriteTo(flags.plans.directory)) {
     absl::FPrintF(stderr, "holdfast: %s can't be written, so findings are only printed; --out names another folder\n",
-                  flags.out);
+                  flags.plans.directory);
   }
   if (is_other_system && command.get_option("--minimize-seconds")->count() == 0) {
     options.minimize_ms_max =
@@ -99,19 +84,15 @@ int Run(const CLI::App& command, RunFlags flags) {
     options.minimize_all_ms = options.minimize_ms_max;
   }
   if (flags.keep_as_found) options.minimize_ms_max = 0;
-  if (!flags.plan_files.empty()) {
-    return RunPlans({.paths = flags.plan_files,
-                     .bugs = campaign.bugs,
-                     .seed = campaign.seed,
-                     .times = flags.times,
-                     .is_strict = flags.strict,
-                     .is_verbose = flags.verbose,
-                     .directory = flags.out,
-                     .options = options,
-                     .system = campaign.system});
+  if (!flags.plans.paths.empty()) {
+    flags.plans.bugs = campaign.bugs;
+    flags.plans.seed = campaign.seed;
+    flags.plans.options = options;
+    flags.plans.system = campaign.system;
+    return RunPlans(flags.plans);
   }
   if (command.get_option("--out")->count() > 0) {
-    campaign.folder = flags.out;
+    campaign.folder = flags.plans.directory;
     options.causes_max = flags.keep_going.value_or(UINT64_MAX);
     return RunNewCampaign(command, flags);
   }
@@ -133,7 +114,7 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   CLI::App* command =
       app.add_subcommand("run", "Judge random plans, or plans from files; without flags, for one minute");
   AddCampaignFlags(command, &flags->campaign);
-  CLI::Option* out = AddOutOption(command, &flags->out);
+  CLI::Option* out = AddOutOption(command, &flags->plans.directory);
   out->description(
       "Keep the whole campaign in this folder, so that it can go on after it was stopped; with --plan, only folders of "
       "findings are put there");
@@ -155,10 +136,10 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   command->add_option("--coverage", flags->coverage_file, "Write what was covered to this file, as JSON")
       ->type_name("FILE");
   command->add_flag("--profile-time", options->profile_time, "Say which share of the time RocksDB takes");
-  command->add_flag("--verbose", flags->verbose,
+  command->add_flag("--verbose", flags->plans.is_verbose,
                     "Print every count, the tables of probes and phases, and the evidence");
   CLI::Option* file =
-      command->add_option("--plan", flags->plan_files, "Run these plans instead of random ones")->type_name("FILE");
+      command->add_option("--plan", flags->plans.paths, "Run these plans instead of random ones")->type_name("FILE");
   for (const char* name : {"--plans", "--duration", "--profile", "--guided", "--keep-going", "--profile-time",
                            "--coverage", "--resume", "--shard", "--known", "--setting"}) {
     file->excludes(command->get_option(name));
@@ -166,11 +147,11 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   command->get_option("--seed")->description(
       "Which plans; a fresh seed is drawn and printed if there is none. With --plan, the seed of its run [that of the "
       "plan]");
-  command->add_option("--times", flags->times, "How often to run it, each time with a new seed")
+  command->add_option("--times", flags->plans.times, "How often to run it, each time with a new seed")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}))
       ->needs(file);
   command
-      ->add_flag("--strict", flags->strict,
+      ->add_flag("--strict", flags->plans.is_strict,
                  "Exit with status 3 if a step of the plan had no effect, or if the system refused a part of it")
       ->needs(file);
   command->callback([flags, command, exit_code] { *exit_code = Run(*command, *flags); });

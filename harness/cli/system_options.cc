@@ -62,13 +62,6 @@ std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
   return use;
 }
 
-void TakeUse(const campaign::SystemUse& use, SystemFlags* flags) {
-  if (flags->programs.empty()) flags->programs = use.programs();
-  if (flags->save.empty()) flags->save = use.save();
-  if (flags->restore.empty()) flags->restore = use.restore();
-  if (flags->nodes == 0) flags->nodes = use.nodes();
-}
-
 void AddBackupOptions(CLI::App* command, SystemFlags* flags) {
   const auto add = [command](const char* name, std::string* value, const char* help) {
     const auto check = [](const std::string& text) -> std::string {

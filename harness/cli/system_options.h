@@ -5,6 +5,7 @@
 #define HARNESS_CLI_SYSTEM_OPTIONS_H_
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -31,11 +32,6 @@ struct SystemFlags {
   uint32_t nodes = 0;
 };
 
-// Returns what findings and campaigns keep of the flags, or nothing if none of those is set.
-std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags);
-// Takes what was kept for the flags that are not set.
-void TakeUse(const campaign::SystemUse& use, SystemFlags* flags);
-
 // --cluster.
 void AddClusterOption(CLI::App* command, SystemFlags* flags);
 // --programs.
@@ -51,6 +47,31 @@ void AddProcessOptions(CLI::App* command, SystemFlags* flags);
 
 // Returns whether plans run on real servers, where no two runs are the same.
 bool IsProcesses(const SystemFlags& flags);
+
+// Returns what findings and campaigns keep of the flags, or nothing if none of those is set.
+std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags);
+
+// Names the system of the flags in a Trial or in Settings.
+template <typename Stored>
+void StoreSystem(const SystemFlags& flags, Stored* stored) {
+  if (const auto use = UseOf(flags)) *stored->mutable_use() = *use;
+  if (!IsProcesses(flags)) return;
+  stored->set_cluster(campaign::PROCESSES);
+  stored->set_speed(flags.speed);
+  stored->set_system(flags.system);
+}
+
+// Takes the system from a FindingRecord or from Settings. Flags that say how it is used count more, if they are set.
+template <typename Stored>
+void TakeSystem(const Stored& stored, SystemFlags* flags) {
+  flags->cluster = stored.cluster() == campaign::PROCESSES ? "process" : "sim";
+  flags->system = stored.system();
+  flags->speed = std::max(1U, stored.speed());
+  if (flags->programs.empty()) flags->programs = stored.use().programs();
+  if (flags->save.empty()) flags->save = stored.use().save();
+  if (flags->restore.empty()) flags->restore = stored.use().restore();
+  if (flags->nodes == 0) flags->nodes = stored.use().nodes();
+}
 
 // A system, and the guard of its clusters' processes and files: nothing is left of them when this object goes, or when
 // Holdfast is killed.

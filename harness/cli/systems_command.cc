@@ -22,10 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 constexpr char kDriverPrefix[] = "holdfast-driver-";
 
-int FailUnknown(const absl::Status& unknown) {
-  absl::FPrintF(stderr, "holdfast: %s\n", std::string(unknown.message()));
-  return kExitBadInput;
-}
+int FailUnknown(const absl::Status& unknown) { return Refuse(std::string(unknown.message())); }
 
 int ListSystems() {
   const std::vector<std::string> systems = KnownSystems();
@@ -61,10 +58,7 @@ int ListMissingPackages(const std::string& system, const std::string& programs) 
   const absl::StatusOr<std::string> program = DriverProgram(system);
   if (!program.ok()) return FailUnknown(program.status());
   const absl::StatusOr<driver::Description> description = driver::DescribeSystem(*program, {});
-  if (!description.ok()) {
-    absl::FPrintF(stderr, "holdfast: %s\n", std::string(description.status().message()));
-    return kExitInternalError;
-  }
+  if (!description.ok()) return Fail(absl::InternalError(description.status().message()));
   for (const std::string& package : description->missing_packages()) absl::PrintF("%s\n", package);
   for (const std::string& package : description->missing_from_debian().conda_packages()) {
     absl::PrintF("conda-forge::%s\n", package);
@@ -161,12 +155,10 @@ void AddSystemsCommand(CLI::App& app, int* exit_code) {
   AddBackupOptions(test, &flags->backup);
   test->add_flag("--no-network", flags->no_network, "Use ports of 127.0.0.1 instead of a network of their own");
   test->callback([flags, exit_code] { *exit_code = TestDriver(*flags); });
-  const auto system = std::make_shared<std::string>();
   CLI::App* missing = systems->add_subcommand("missing", "Print the packages that a system lacks, one a line");
-  missing->add_option("SYSTEM", *system, "The name of a system, or a driver")->required();
-  const auto programs = std::make_shared<std::string>();
-  AddProgramsOption(missing, programs.get());
-  missing->callback([system, programs, exit_code] { *exit_code = ListMissingPackages(*system, *programs); });
+  missing->add_option("SYSTEM", flags->program, "The name of a system, or a driver")->required();
+  AddProgramsOption(missing, &flags->programs);
+  missing->callback([flags, exit_code] { *exit_code = ListMissingPackages(flags->program, flags->programs); });
   systems->callback([systems, exit_code] {
     if (systems->get_subcommands().empty()) *exit_code = ListSystems();
   });

@@ -1,7 +1,6 @@
 #include "harness/cli/transaction_check.h"
 
 #include <chrono>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -10,7 +9,6 @@
 #include "harness/check/transactions/growing_set.h"
 #include "harness/check/transactions/transaction_judge.h"
 #include "harness/check/transactions/transaction_reader.h"
-#include "harness/cli/exit_code.h"
 #include "harness/history/foreign_file.h"
 #include "harness/history/utf8.h"
 
@@ -21,125 +19,83 @@ using Clock = std::chrono::steady_clock;
 
 constexpr size_t kHeadBytes = 64 * 1024;
 
-struct ShownFinding {
-  std::string anomaly;
-  std::string text;
-  std::vector<std::string> transactions;  // with their steps
-};
+void AddRemark(const std::string& remark, CheckedFile* checked) {
+  checked->details += "  " + remark + "\n";
+  checked->fields["remarks"].push_back(remark);
+}
 
-// What is printed about one file.
-struct Shown {
-  std::string verdict;  // "strict-serializable", "not strict-serializable"
-  std::string level;    // empty: the workload has none
-  std::string counted = "transactions";
-  size_t count = 0;
-  size_t finding_count = 0;
-  std::vector<ShownFinding> findings;
-  std::vector<std::string> remarks;
-  int64_t read_us = 0, judged_us = 0;
-};
+void AddAnomaly(const std::string& anomaly, const std::string& text, const std::vector<std::string>& transactions,
+                CheckedFile* checked) {
+  if (checked->reason.find(anomaly) == std::string::npos)
+    checked->reason += (checked->reason.empty() ? "" : ", ") + anomaly;
+  checked->details += "  " + anomaly + ": " + text + "\n";
+  for (const std::string& transaction : transactions) checked->details += "    " + transaction + "\n";
+  checked->fields["findings"].push_back({{"anomaly", anomaly}, {"text", text}});
+  if (!transactions.empty()) checked->fields["findings"].back()["transactions"] = transactions;
+}
 
-int64_t MicrosecondsFrom(Clock::time_point start) {
-  return std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - start).count();
+// `property` is the verdict of a history without anomalies. REQUIRES: the count is set, and the anomalies that are
+// shown were added.
+void SetVerdict(const std::string& property, size_t anomalies, CheckedFile* checked) {
+  checked->verdict = checked->count == 0 ? "vacuous" : anomalies > 0 ? "not " + property : property;
+  checked->code = anomalies > 0 ? kExitFinding : checked->count == 0 ? kExitInconclusive : kExitPass;
+  checked->fields["finding_count"] = anomalies;
+  const size_t shown = checked->fields["findings"].size();
+  if (anomalies > shown) checked->details += "  and " + std::to_string(anomalies - shown) + " more of these kinds\n";
 }
 
 bool JudgeLevel(check::EntryStream* entries, check::Workload workload, check::IsolationLevel level,
-                const FileLimits& limits, Shown* shown) {
+                const FileLimits& limits, CheckedFile* checked) {
   const Clock::time_point start = Clock::now();
   check::TransactionHistory history;
   if (!check::ReadTransactions(entries, workload, &history)) return false;
-  shown->read_us = MicrosecondsFrom(start);
+  checked->read_us = MicrosecondsSince(start);
   const Clock::time_point judging = Clock::now();
   const check::TransactionVerdict verdict = check::JudgeTransactions(
       history, {.level = level, .outside_writers = workload == check::Workload::kRwRegister, .stop = [&limits] {
                   return limits.TimeIsOver();
                 }});
-  shown->judged_us = MicrosecondsFrom(judging);
-  shown->level = check::IsolationLevelName(level);
-  shown->verdict = (verdict.passed() ? "" : "not ") + shown->level;
-  if (verdict.stopped && verdict.passed()) {
-    shown->verdict = "unknown";
-    shown->remarks.push_back(limits.Reason(check::Limit::kStopped));
-  }
-  shown->count = history.size();
-  shown->finding_count = verdict.finding_count;
-  for (const check::TransactionFinding& finding : verdict.findings) {
-    ShownFinding& added = shown->findings.emplace_back(ShownFinding{check::AnomalyName(finding), finding.text, {}});
-    for (const check::TransactionId id : finding.transactions) added.transactions.push_back(history.Describe(id));
-  }
+  checked->judged_us = MicrosecondsSince(judging);
+  const std::string level_name(check::IsolationLevelName(level));
+  checked->fields["level"] = level_name;
+  checked->count = history.size();
+  const bool is_unknown = verdict.stopped && verdict.passed();
+  if (is_unknown) AddRemark(limits.Reason(check::Limit::kStopped), checked);
   if (verdict.ambiguous_count > 0) {
-    shown->remarks.push_back("values that several transactions wrote to one key tell nothing: " +
-                             std::to_string(verdict.ambiguous_count));
+    AddRemark(
+        "values that several transactions wrote to one key tell nothing: " + std::to_string(verdict.ambiguous_count),
+        checked);
   }
   if (verdict.outside_count > 0) {
-    shown->remarks.push_back("reads of values that nobody wrote in this history tell nothing: " +
-                             std::to_string(verdict.outside_count));
+    AddRemark(
+        "reads of values that nobody wrote in this history tell nothing: " + std::to_string(verdict.outside_count),
+        checked);
   }
+  if (!entries->remark().empty()) AddRemark(entries->remark(), checked);
+  for (const check::TransactionFinding& finding : verdict.findings) {
+    std::vector<std::string> transactions;
+    for (const check::TransactionId id : finding.transactions) transactions.push_back(history.Describe(id));
+    AddAnomaly(check::AnomalyName(finding), finding.text, transactions, checked);
+  }
+  if (!is_unknown) SetVerdict(level_name, verdict.finding_count, checked);
   return true;
 }
 
-bool JudgePlainly(check::EntryStream* entries, check::Workload workload, const TransactionFlags& flags, Shown* shown) {
+bool JudgePlainly(check::EntryStream* entries, check::Workload workload, const TransactionFlags& flags,
+                  CheckedFile* checked) {
   const Clock::time_point start = Clock::now();
   check::PlainVerdict verdict;
   const bool read = workload == check::Workload::kBank
                         ? check::JudgeBank(entries, {flags.total_amount, flags.allow_negative_balances}, &verdict)
                         : check::JudgeGrowingSet(entries, workload, &verdict);
   if (!read) return false;
-  shown->judged_us = MicrosecondsFrom(start);
-  shown->verdict = verdict.finding_count > 0 ? "not consistent" : "consistent";
-  shown->counted = "operations";
-  shown->count = verdict.read_count == 0 ? 0 : verdict.operation_count;
-  shown->finding_count = verdict.finding_count;
-  for (const check::PlainFinding& finding : verdict.findings)
-    shown->findings.push_back({finding.anomaly, finding.text, {}});
+  checked->judged_us = MicrosecondsSince(start);
+  checked->counted = "operations";
+  checked->count = verdict.read_count == 0 ? 0 : verdict.operation_count;
+  if (!entries->remark().empty()) AddRemark(entries->remark(), checked);
+  for (const check::PlainFinding& finding : verdict.findings) AddAnomaly(finding.anomaly, finding.text, {}, checked);
+  SetVerdict("consistent", verdict.finding_count, checked);
   return true;
-}
-
-void PrintText(const std::string& path, check::Workload workload, const Shown& shown) {
-  std::string line = path + ": " + shown.verdict;
-  std::string names;
-  for (const ShownFinding& finding : shown.findings) {
-    if (names.find(finding.anomaly) == std::string::npos) names += (names.empty() ? ": " : ", ") + finding.anomaly;
-  }
-  char figures[160];
-  std::snprintf(figures, sizeof(figures), " (%zu %s, %s, read in %.1f ms, judged in %.1f ms)", shown.count,
-                shown.counted.c_str(), std::string(check::WorkloadName(workload)).c_str(),
-                static_cast<double>(shown.read_us) / 1000, static_cast<double>(shown.judged_us) / 1000);
-  std::printf("%s%s%s\n", line.c_str(), names.c_str(), figures);
-  for (const std::string& remark : shown.remarks) std::printf("  %s\n", remark.c_str());
-  for (const ShownFinding& finding : shown.findings) {
-    std::printf("  %s: %s\n", finding.anomaly.c_str(), finding.text.c_str());
-    for (const std::string& transaction : finding.transactions) std::printf("    %s\n", transaction.c_str());
-  }
-  if (shown.finding_count > shown.findings.size()) {
-    std::printf("  and %zu more of these kinds\n", shown.finding_count - shown.findings.size());
-  }
-}
-
-void PrintJson(const std::string& path, check::Workload workload, const Shown& shown) {
-  nlohmann::ordered_json line = {{"file", path}, {"verdict", shown.verdict}, {"model", check::WorkloadName(workload)}};
-  if (!shown.level.empty()) line["level"] = shown.level;
-  line[shown.counted] = shown.count;
-  line["read_us"] = shown.read_us;
-  line["judged_us"] = shown.judged_us;
-  if (!shown.remarks.empty()) line["remarks"] = shown.remarks;
-  line["finding_count"] = shown.finding_count;
-  line["findings"] = nlohmann::ordered_json::array();
-  for (const ShownFinding& finding : shown.findings) {
-    nlohmann::ordered_json& added = line["findings"].emplace_back();
-    added = {{"anomaly", finding.anomaly}, {"text", finding.text}};
-    if (!finding.transactions.empty()) added["transactions"] = finding.transactions;
-  }
-  std::printf("%s\n", line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace).c_str());
-}
-
-int BadInput(const std::string& path, const std::string& why, bool json) {
-  if (json) {
-    const nlohmann::ordered_json line = {{"file", path}, {"verdict", "bad input"}, {"error", why}};
-    std::printf("%s\n", line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace).c_str());
-  }
-  std::fprintf(stderr, "holdfast: %s\n", why.c_str());
-  return kExitBadInput;
 }
 
 }  // namespace
@@ -153,46 +109,38 @@ std::optional<check::Workload> TransactionWorkload(const std::string& model, con
   return check::RecognizeWorkload(file->source()->Head(kHeadBytes));
 }
 
-int CheckTransactionHistory(HistoryFile* file, check::Workload workload, const TransactionFlags& flags, bool json,
-                            FileLimits& limits) {
+CheckedFile CheckTransactionHistory(HistoryFile* file, check::Workload workload, const TransactionFlags& flags,
+                                    FileLimits& limits) {
   const std::string& path = file->path();
   const std::string model(check::WorkloadName(workload));
-  if (file->source() == nullptr) return BadInput(path, file->Problem(), json);
+  if (file->source() == nullptr) return BadFile(file->Problem());
   check::IsolationLevel level = check::DefaultLevel(workload);
   if (!flags.level.empty() && !check::HasIsolationLevel(workload)) {
-    return BadInput(path, path + ": model " + model + " has no levels of isolation", json);
+    return BadFile(path + ": model " + model + " has no levels of isolation");
   }
   if (!flags.level.empty() && !check::IsolationLevelFromName(flags.level, &level)) {
-    return BadInput(path, "unknown level '" + flags.level + "'; there are: " + check::IsolationLevelNames(), json);
+    return BadFile("unknown level '" + flags.level + "'; there are: " + check::IsolationLevelNames());
   }
   history::TextSource& source = *file->source();
   const std::string_view head = source.Head(kHeadBytes);
   if (const std::string foreign = history::DescribeForeignFile(head); !foreign.empty()) {
-    return BadInput(path, path + ":1:1: " + foreign, json);
+    return BadFile(path + ":1:1: " + foreign);
   }
   const history::Syntax syntax = check::SyntaxOf(head).value_or(history::Syntax::kEdn);
   if (head.starts_with(history::kUtf8ByteOrderMark)) source.Drop(history::kUtf8ByteOrderMark.size());
   check::EntryStream entries(&source, syntax);
-  Shown shown;
-  const bool judged = check::HasIsolationLevel(workload) ? JudgeLevel(&entries, workload, level, limits, &shown)
-                                                         : JudgePlainly(&entries, workload, flags, &shown);
+  CheckedFile unread{.model = model,
+                     .counted = "transactions",
+                     .fields = {{"finding_count", 0}, {"findings", nlohmann::ordered_json::array()}}};
+  CheckedFile checked = unread;
+  const bool judged = check::HasIsolationLevel(workload) ? JudgeLevel(&entries, workload, level, limits, &checked)
+                                                         : JudgePlainly(&entries, workload, flags, &checked);
   if (limits.reached() != check::Limit::kNone) {
-    shown = {};
-    shown.verdict = "unknown";
-    shown.remarks.push_back(limits.Reason(limits.reached()) + "; the file was not read to its end");
-  } else if (const std::string problem = file->Problem(); !problem.empty()) {
-    return BadInput(path, problem, json);
-  } else if (!judged) {
-    const std::string place = std::to_string(entries.error().line) + ":" + std::to_string(entries.error().column);
-    return BadInput(path, path + ":" + place + ": " + entries.error().message, json);
-  } else {
-    if (shown.count == 0) shown.verdict = "vacuous";
-    if (!entries.remark().empty()) shown.remarks.push_back(entries.remark());
+    AddRemark(limits.Reason(limits.reached()) + "; the file was not read to its end", &unread);
+    return unread;
   }
-  json ? PrintJson(path, workload, shown) : PrintText(path, workload, shown);
-  std::fflush(stdout);
-  const bool undecided = shown.verdict == "unknown" || shown.verdict == "vacuous";
-  return shown.finding_count > 0 ? kExitFinding : undecided ? kExitInconclusive : kExitPass;
+  if (const std::string problem = file->Problem(); !problem.empty()) return BadFile(problem);
+  return judged ? checked : BadFile(file->ErrorText(entries.error()));
 }
 
 }  // namespace holdfast::cli

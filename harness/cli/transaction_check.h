@@ -8,6 +8,7 @@
 
 #include "harness/check/transactions/isolation.h"
 #include "harness/check/transactions/workload.h"
+#include "harness/cli/checked_file.h"
 #include "harness/cli/file_limits.h"
 #include "harness/cli/history_file.h"
 
@@ -23,9 +24,8 @@ struct TransactionFlags {
 std::optional<check::Workload> TransactionWorkload(const std::string& model, const std::string& format,
                                                    HistoryFile* file);
 
-// Reads, judges and prints; returns the exit status.
-int CheckTransactionHistory(HistoryFile* file, check::Workload workload, const TransactionFlags& flags, bool json,
-                            FileLimits& limits);
+CheckedFile CheckTransactionHistory(HistoryFile* file, check::Workload workload, const TransactionFlags& flags,
+                                    FileLimits& limits);
 
 }  // namespace holdfast::cli
 

@@ -1,15 +1,11 @@
 #include "harness/report/report.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <filesystem>
-#include <string_view>
 #include <system_error>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/text_file.h"
 #include "harness/report/assets.h"
 #include "harness/report/html.h"
 #include "harness/report/page_parts.h"
@@ -22,28 +18,6 @@ namespace {
 namespace fs = std::filesystem;
 
 std::vector<PageAsset> Scripts() { return {{kChartScript, kChartScriptHash}, {kPageScript, kPageScriptHash}}; }
-
-absl::Status FailedTo(const char* what, const fs::path& path, int error) {
-  return absl::UnavailableError(
-      absl::StrCat(path.string(), ": can't be ", what, ": ", std::generic_category().message(error)));
-}
-
-absl::Status WriteSynced(const fs::path& path, std::string_view text) {
-  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-  if (file < 0) return FailedTo("written", path, errno);
-  int error = 0;
-  while (error == 0 && !text.empty()) {
-    const ssize_t written = write(file, text.data(), text.size());
-    if (written >= 0) {
-      text.remove_prefix(static_cast<size_t>(written));
-    } else if (errno != EINTR) {
-      error = errno;
-    }
-  }
-  if (error == 0 && fsync(file) != 0) error = errno;
-  if (close(file) != 0 && error == 0) error = errno;
-  return error == 0 ? absl::OkStatus() : FailedTo("written", path, error);
-}
 
 }  // namespace
 
@@ -68,15 +42,8 @@ absl::Status WriteReport(const campaign::Campaign& campaign, const std::string& 
   const fs::path folder = fs::path(directory) / "report";
   std::error_code error;
   fs::create_directory(folder, error);
-  if (error) return FailedTo("made", folder, error.value());
-  const fs::path temporary = folder / "index.html.new";
-  if (absl::Status status = WriteSynced(temporary, RenderReport(campaign)); !status.ok()) {
-    fs::remove(temporary, error);
-    return status;
-  }
-  fs::rename(temporary, folder / "index.html", error);
-  if (error) return FailedTo("replaced", folder / "index.html", error.value());
-  return absl::OkStatus();
+  if (error) return absl::UnavailableError(absl::StrCat(folder.string(), ": can't be made: ", error.message()));
+  return campaign::ReplaceText(folder / "index.html", RenderReport(campaign));
 }
 
 }  // namespace holdfast::report

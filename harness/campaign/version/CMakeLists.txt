@@ -12,7 +12,7 @@ set(build_type "${CMAKE_BUILD_TYPE}")
 if(HOLDFAST_SANITIZE)
   string(APPEND build_type " with ${HOLDFAST_SANITIZE}")
 endif()
-holdfast_library(holdfast_version SRCS build_info.cc)
+holdfast_library(holdfast_version SRCS build_info.cc DEPS holdfast_campaign_result_proto absl::time COLD)
 add_dependencies(holdfast_version holdfast_commit)
 target_compile_definitions(holdfast_version PRIVATE
   HOLDFAST_VERSION="${PROJECT_VERSION}" HOLDFAST_BUILD_TYPE="${build_type}")

@@ -1,26 +1,24 @@
-// Which build of Holdfast this is. Findings store it, so that a replay can say that another build found them.
+// These functions say which build of Holdfast runs, where and when. Findings and campaigns store it, so that a replay
+// can say that another build found them.
 
 #ifndef HARNESS_CAMPAIGN_VERSION_BUILD_INFO_H_
 #define HARNESS_CAMPAIGN_VERSION_BUILD_INFO_H_
 
 #include <string>
 
+#include "harness/campaign/campaign.pb.h"
+
 namespace holdfast {
 
-struct BuildInfo {
-  std::string version;  // of the project, "0.1.0"
-  std::string
-      commit;  // 12 hexadecimal digits; "-modified" follows if files differed from it; "unknown" outside a repository
-  std::string type;  // CMake's build type, with the sanitizers if there are any
-
-  bool operator==(const BuildInfo&) const = default;
-};
-
 // Returns the build that this program belongs to.
-const BuildInfo& ThisBuild();
+campaign::Build ThisBuild();
 
 // Returns "0.1.0, commit 0123456789ab, RelWithDebInfo".
-std::string BuildText(const BuildInfo& build);
+std::string BuildText(const campaign::Build& build);
+
+std::string HostName();
+// Returns the time of day as campaign.proto has it.
+std::string NowText();
 
 }  // namespace holdfast
 

@@ -121,10 +121,10 @@ campaign::TrialReport RunOne(const campaign::Trial& trial, const Continuation& c
 
 absl::StatusOr<std::vector<campaign::TrialReport>> RunContinuations(const campaign::Trial& trial,
                                                                     const std::vector<Continuation>& continuations,
-                                                                    const RunsOptions& options) {
-  return RunMany(
+                                                                    const campaign::Options& options) {
+  return campaign::RunAll(
       continuations.size(), [&](size_t number) { return RunOne(trial, continuations[number], options.system); },
-      options);
+      options.isolated());
 }
 
 }  // namespace holdfast::report

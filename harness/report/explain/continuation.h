@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "harness/campaign/options.h"
 #include "harness/campaign/trial.h"
-#include "harness/report/explain/runs.h"
 
 namespace holdfast::report {
 
@@ -42,7 +42,7 @@ struct Continuation {
 // Returns the report of each continuation at its place. REQUIRES: the system has Moments.
 absl::StatusOr<std::vector<campaign::TrialReport>> RunContinuations(const campaign::Trial& trial,
                                                                     const std::vector<Continuation>& continuations,
-                                                                    const RunsOptions& options);
+                                                                    const campaign::Options& options);
 
 }  // namespace holdfast::report
 

@@ -59,7 +59,7 @@ bool FailsAlike(const campaign::TrialReport& a, const campaign::TrialReport& b) 
 }  // namespace
 
 absl::StatusOr<int64_t> LastPrevention(Way way, int64_t end, const campaign::Trial& trial,
-                                       const campaign::TrialReport& failing, const RunsOptions& options) {
+                                       const campaign::TrialReport& failing, const campaign::Options& options) {
   // Invariant: the continuation after `low` does not fail, or low is -1; the one after `high` does, or high is `end`.
   int64_t low = -1;
   int64_t high = end;
@@ -88,7 +88,7 @@ absl::StatusOr<int64_t> LastPrevention(Way way, int64_t end, const campaign::Tri
 }
 
 absl::StatusOr<Decision> FindDecision(const campaign::Trial& trial, const campaign::TrialReport& failing,
-                                      const RunsOptions& options) {
+                                      const campaign::Options& options) {
   Decision decision;
   int64_t last_right = static_cast<int64_t>(failing.events());
   for (const Way way : {Way::kEnd, Way::kRestartEnd, Way::kPowerLossEnd}) {
@@ -104,7 +104,7 @@ absl::StatusOr<Decision> FindDecision(const campaign::Trial& trial, const campai
 }
 
 absl::StatusOr<Shares> MeasureShares(const campaign::Trial& trial, const campaign::TrialReport& failing,
-                                     const Decision& decision, int64_t wall_ms, const RunsOptions& options) {
+                                     const Decision& decision, int64_t wall_ms, const campaign::Options& options) {
   const auto end = static_cast<int64_t>(failing.events());
   const int64_t runs =
       wall_ms * 1'000 * campaign::DefaultJobs() / std::max<int64_t>(1, static_cast<int64_t>(failing.cpu_us()));

@@ -32,12 +32,12 @@ struct Decision {
 
 // `failing` is the report of the run itself. REQUIRES: it failed, and the system has Moments.
 absl::StatusOr<Decision> FindDecision(const campaign::Trial& trial, const campaign::TrialReport& failing,
-                                      const RunsOptions& options);
+                                      const campaign::Options& options);
 
 // Returns the last event, below `end`, after which a continuation of this way does not fail as the run does, or -1 if
 // there is none. The search assumes that later continuations fail once earlier ones do.
 absl::StatusOr<int64_t> LastPrevention(Continuation::Way way, int64_t end, const campaign::Trial& trial,
-                                       const campaign::TrialReport& failing, const RunsOptions& options);
+                                       const campaign::TrialReport& failing, const campaign::Options& options);
 
 // How many continuations from one moment on fail in the same way.
 struct Share {
@@ -55,7 +55,7 @@ struct Shares {
 // Tries several ways to go on from moments all over the run and close to the decision. `wall_ms` is about how long that
 // may take; it decides how many moments there are.
 absl::StatusOr<Shares> MeasureShares(const campaign::Trial& trial, const campaign::TrialReport& failing,
-                                     const Decision& decision, int64_t wall_ms, const RunsOptions& options);
+                                     const Decision& decision, int64_t wall_ms, const campaign::Options& options);
 
 }  // namespace holdfast::report
 

@@ -94,7 +94,7 @@ TEST(ExplainTest, KeysAndValuesMayBeAnyBytes) {
 
 TEST(ExplainTest, DamageThatOnlyACrashBringsToLightIsDecidedBeforeTheCrash) {
   const campaign::Trial trial = TrialOf("metadata-not-synced");
-  const RunsOptions options{.system = TestSystem()};
+  const campaign::Options options{.system = TestSystem()};
   const auto failing = RecordFailure(trial, options);
   ASSERT_TRUE(failing.ok()) << failing.status();
   const auto decision = FindDecision(trial, *failing, options);

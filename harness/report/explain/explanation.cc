@@ -84,23 +84,19 @@ StepTexts NeededSteps(const std::vector<StepEffect>& effects) {
 
 }  // namespace
 
-absl::StatusOr<campaign::TrialReport> RecordFailure(const campaign::Trial& trial, const RunsOptions& options) {
-  const auto record = [&](size_t) {
-    return campaign::RunTrial(trial, {.system = options.system, .keep_events = true});
-  };
-  auto reports = RunMany(1, record, options);
-  if (!reports.ok()) return reports.status();
-  campaign::TrialReport& report = reports->front();
-  if (!campaign::IsFailure(report.result()) || report.result().violations().empty()) {
+absl::StatusOr<campaign::TrialReport> RecordFailure(const campaign::Trial& trial, const campaign::Options& options) {
+  auto report = campaign::RunIsolated(trial, {.system = options.system, .keep_events = true}, options.isolated());
+  if (!report.ok()) return report.status();
+  if (!campaign::IsFailure(report->result()) || report->result().violations().empty()) {
     return absl::NotFoundError(
-        absl::StrCat("the plan does not fail with this build: ", campaign::VerdictText(report.result().verdict())));
+        absl::StrCat("the plan does not fail with this build: ", campaign::VerdictText(report->result().verdict())));
   }
-  return std::move(report);
+  return report;
 }
 
 absl::StatusOr<std::vector<StepEffect>> EffectsOfSteps(const campaign::Trial& trial,
                                                        const campaign::TrialReport& failing,
-                                                       const RunsOptions& options) {
+                                                       const campaign::Options& options) {
   const plan::Plan& plan = trial.plan();
   if (trial.has_crash_point()) {
     std::vector<StepEffect> untried;
@@ -113,9 +109,9 @@ absl::StatusOr<std::vector<StepEffect>> EffectsOfSteps(const campaign::Trial& tr
   for (int i = 0; i < plan.steps_size(); ++i) {
     *trials[static_cast<size_t>(i)].mutable_plan() = Without(i, plan, options.system->capabilities());
   }
-  const auto reports = RunMany(
+  const auto reports = campaign::RunAll(
       trials.size(), [&](size_t number) { return campaign::RunTrial(trials[number], {.system = options.system}); },
-      options);
+      options.isolated());
   if (!reports.ok()) return reports.status();
   std::vector<StepEffect> effects;
   for (int i = 0; i < plan.steps_size(); ++i) {

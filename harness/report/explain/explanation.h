@@ -29,19 +29,19 @@ struct Explanation {
 };
 
 struct ExplainOptions {
-  RunsOptions runs;
+  campaign::Options runs;
   int64_t shares_ms = 5'000;  // about how long the shares of continuations may take
 };
 
 // Runs the trial with all events recorded. NotFound: it does not fail with this build.
-absl::StatusOr<campaign::TrialReport> RecordFailure(const campaign::Trial& trial, const RunsOptions& options);
+absl::StatusOr<campaign::TrialReport> RecordFailure(const campaign::Trial& trial, const campaign::Options& options);
 
 // Runs the plan once without each of its steps.
 absl::StatusOr<std::vector<StepEffect>> EffectsOfSteps(const campaign::Trial& trial,
                                                        const campaign::TrialReport& failing,
-                                                       const RunsOptions& options);
+                                                       const campaign::Options& options);
 
-// REQUIRES: the system has Moments. The errors are those of RecordFailure and RunMany.
+// REQUIRES: the system has Moments. The errors are those of RecordFailure and campaign::RunAll.
 absl::StatusOr<Explanation> Explain(const campaign::Trial& trial, const ExplainOptions& options);
 
 // Returns what happened in the interval of the decision, as far as the timeline has it.

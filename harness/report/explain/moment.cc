@@ -35,15 +35,11 @@ std::string LogsText(const run::Result& result) {
   return text;
 }
 
-absl::StatusOr<int64_t> PlanBegin(const campaign::Trial& trial, const RunsOptions& options) {
-  const auto reports = RunMany(
-      1,
-      [&](size_t) {
-        return campaign::RunTrial(trial, {.system = options.system, .keep_events = true, .last_event = 0});
-      },
-      options);
-  if (!reports.ok()) return reports.status();
-  for (const TimelineEvent& event : reports->front().result().events()) {
+absl::StatusOr<int64_t> PlanBegin(const campaign::Trial& trial, const campaign::Options& options) {
+  const auto report = campaign::RunIsolated(trial, {.system = options.system, .keep_events = true, .last_event = 0},
+                                            options.isolated());
+  if (!report.ok()) return report.status();
+  for (const TimelineEvent& event : report->result().events()) {
     if (event.text() == run::kPlanBegins) return event.time_us();
   }
   return absl::FailedPreconditionError("the cluster does not start");
@@ -51,16 +47,12 @@ absl::StatusOr<int64_t> PlanBegin(const campaign::Trial& trial, const RunsOption
 
 }  // namespace
 
-absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_us, const RunsOptions& options) {
-  const auto reports = RunMany(
-      1,
-      [&](size_t) {
-        return campaign::RunTrial(
-            trial, {.system = options.system, .keep_events = true, .end_us = time_us, .keep_state = true});
-      },
-      options);
-  if (!reports.ok()) return reports.status();
-  const run::Result& result = reports->front().result();
+absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_us, const campaign::Options& options) {
+  const auto report = campaign::RunIsolated(
+      trial, {.system = options.system, .keep_events = true, .end_us = time_us, .keep_state = true},
+      options.isolated());
+  if (!report.ok()) return report.status();
+  const run::Result& result = report->result();
   if (result.state().empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat("the run ends earlier, at ", static_cast<double>(result.counters().simulated_us()) / 1e6, " s"));
@@ -69,7 +61,8 @@ absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_u
 }
 
 absl::StatusOr<campaign::Trial> WithOtherSteps(const campaign::Trial& trial, int64_t time_us,
-                                               const std::vector<std::string>& steps, const RunsOptions& options) {
+                                               const std::vector<std::string>& steps,
+                                               const campaign::Options& options) {
   const absl::StatusOr<int64_t> begin_us = PlanBegin(trial, options);
   if (!begin_us.ok()) return begin_us.status();
   if (time_us < *begin_us) {

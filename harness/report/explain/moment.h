@@ -8,19 +8,19 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "harness/campaign/options.h"
 #include "harness/campaign/trial.h"
-#include "harness/report/explain/runs.h"
 
 namespace holdfast::report {
 
 // Returns the state of every node at `time_us`, and the entries that each tablet has applied by then.
-absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_us, const RunsOptions& options);
+absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_us, const campaign::Options& options);
 
 // Returns the trial with its steps up to `time_us`, and these after them. Each is written as in a plan file, without
 // `steps`: `snapshot { restore { snapshot: 1 restoration: 9 } }`. InvalidArgument: a step is wrong or makes no sense
 // there.
 absl::StatusOr<campaign::Trial> WithOtherSteps(const campaign::Trial& trial, int64_t time_us,
-                                               const std::vector<std::string>& steps, const RunsOptions& options);
+                                               const std::vector<std::string>& steps, const campaign::Options& options);
 
 }  // namespace holdfast::report
 

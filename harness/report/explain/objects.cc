@@ -53,6 +53,10 @@ std::set<std::string> ObjectsOf(const run::Violation& violation) {
   return objects;
 }
 
+bool TellsOperations(std::string_view object) {
+  return object.starts_with("key ") || object.starts_with("snapshot ") || object.starts_with("restoration ");
+}
+
 bool Names(std::string_view text, std::string_view object) {
   if (object.starts_with("key ")) return text.find(object.substr(4)) != std::string_view::npos;
   for (size_t at = text.find(object); at != std::string_view::npos; at = text.find(object, at + 1)) {

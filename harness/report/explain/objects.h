@@ -16,6 +16,10 @@ std::set<std::string> ObjectsIn(std::string_view text);
 // The same for summary and evidence of a violation.
 std::set<std::string> ObjectsOf(const run::Violation& violation);
 
+// Returns whether the object is a key, a snapshot or a restoration. These tell operations apart, while nodes, tablets,
+// tables and clients take part in most of them.
+bool TellsOperations(std::string_view object);
+
 // Returns whether the text names the object: "snapshot 4" is not in "snapshot 41". A key or value in quotes counts
 // wherever it stands, since steps write `put "a"` where evidence writes `key "a"`.
 bool Names(std::string_view text, std::string_view object);

@@ -61,12 +61,6 @@ void AddSteps(const StepTexts& steps, const run::Result& result, Sentences* sent
   }
 }
 
-// Operations are told by what they touch; nodes, tablets, tables and clients take part in most of them.
-bool TellsOperations(const std::string& object) {
-  return absl::StartsWith(object, "key ") || absl::StartsWith(object, "snapshot ") ||
-         absl::StartsWith(object, "restoration ");
-}
-
 // Adds the calls that concern the objects, the last ones of each, at most kCallsMax. Those of `told` steps are left
 // out.
 void AddCalls(const std::set<std::string>& objects, const StepTexts& told, const run::Result& result,

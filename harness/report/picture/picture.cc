@@ -138,11 +138,8 @@ class Painter {
 
   // Returns whether the text names a key, a snapshot or a restoration of the evidence.
   bool NamesEvidence(const std::string& text) const {
-    return std::ranges::any_of(objects_, [&text](const std::string& object) {
-      const bool is_own =
-          object.starts_with("key ") || object.starts_with("snapshot ") || object.starts_with("restoration ");
-      return is_own && Names(text, object);
-    });
+    return std::ranges::any_of(
+        objects_, [&text](const std::string& object) { return TellsOperations(object) && Names(text, object); });
   }
   bool IsEvidence(const Place& place) const {
     const auto& [group, object, number] = place;
