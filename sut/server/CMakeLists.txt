@@ -4,7 +4,7 @@ find_package(Threads REQUIRED)
 
 # The client's half, which tools link too.
 holdfast_library(sut_remote
-  SRCS addresses.cc call_transport.cc cluster_identity.cc cluster_view.cc event_loop.cc grpc_lifetime.cc majority.cc
+  SRCS addresses.cc call_transport.cc cluster_identity.cc cluster_view.cc event_loop.cc grpc_lifetime.cc hand_over.cc majority.cc
        private_files.cc remote_client.cc reply_status.cc
   DEPS sut_services_proto sut_client sut_runtime sut_base gRPC::grpc++ Threads::Threads)
 # How Asio allocates otherwise depends on which header a file includes before Asio's, and memory that one file got is given
@@ -34,7 +34,9 @@ add_dependencies(sut_test_servers sut-server)
 set(cluster_tests ClustersTest.*:ServerTest.*:ServerOptionsTest.*:StrangersTest.*)
 holdfast_test(sut_server_test
   SRCS addresses_test.cc clusters_test.cc founding_test.cc peer_link_test.cc server_test.cc strangers_test.cc
-       thread_worker_test.cc
+       thread_worker_test.cc upgrade_test.cc
   DEPS sut_test_servers sut_test_peer sut_server
-  PARTS sut_server_test=${cluster_tests} sut_server_parts_test=-${cluster_tests}
+  PARTS sut_server_test=${cluster_tests} sut_upgrade_test=UpgradeTest.* sut_server_parts_test=-${cluster_tests}:UpgradeTest.*
   LABELS server TIMEOUT 300)
+target_compile_definitions(sut_server_test PRIVATE SUT_CTL_BINARY="$<TARGET_FILE:sut-ctl>")
+add_dependencies(sut_server_test sut-ctl)

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "rocksdb/env.h"
 #include "sut/server/client_id.h"
+#include "sut/server/hand_over.h"
 #include "sut/server/remote_client.h"
 #include "sut/storage/cluster_file.h"
 #include "sut/storage/layout.h"
@@ -35,6 +36,7 @@ constexpr int kNodesMax = 7;
 constexpr int64_t kTermTimeoutMs = 10'000;
 constexpr int64_t kKillTimeoutMs = 10'000;
 constexpr auto kReadyTimeout = std::chrono::seconds(30);
+constexpr int64_t kReadyTimeoutUs = std::chrono::microseconds(kReadyTimeout).count();
 constexpr int64_t kAskTimeoutUs = 1'000'000;
 constexpr int64_t kStateTimeoutUs = 2'000'000;
 
@@ -294,6 +296,35 @@ absl::Status LocalCluster::StopNode(NodeId id) {
   return error ? Failed(absl::StrCat("can't remove ", RecordFile(id)), error) : absl::OkStatus();
 }
 
+absl::Status LocalCluster::Relieve(NodeId id) const {
+  for (const Node& other : shape_.nodes) {
+    if (IsUp(other.id)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", other.id.value, " is stopped; start it before another one is restarted"));
+  }
+  const auto client = RemoteClient::Connect(RunningAddresses(), kReadyTimeoutUs);
+  if (!client.ok()) return client.status();
+  for (const Node& other : shape_.nodes) {
+    if (other.id == id) continue;
+    if (absl::Status status = AwaitCaughtUp(**client, other.id, kReadyTimeout); !status.ok()) return status;
+  }
+  return HandOverGroups(**client, id, kReadyTimeout);
+}
+
+absl::Status LocalCluster::RestartNode(NodeId id) {
+  if (const auto node = Find(id); !node.ok()) return absl::InvalidArgumentError(node.status().message());
+  std::error_code error;
+  if (!fs::is_regular_file(paths_.server_binary, error) || access(paths_.server_binary.c_str(), X_OK) != 0) {
+    return absl::InvalidArgumentError(absl::StrCat("--server-binary ", paths_.server_binary, ": no such program"));
+  }
+  absl::Status status = IsUp(id) ? Relieve(id) : absl::OkStatus();
+  if (status.ok()) status = StopNode(id);
+  if (status.ok()) status = StartNode(id);
+  if (!status.ok()) return status;
+  const auto client = RemoteClient::Connect(RunningAddresses(), kReadyTimeoutUs);
+  return client.ok() ? AwaitCaughtUp(**client, id, kReadyTimeout) : client.status();
+}
+
 absl::Status LocalCluster::StartAll() {
   absl::Status first;
   for (const Node& node : shape_.nodes) {
@@ -315,8 +346,7 @@ absl::Status LocalCluster::WaitUntilReady() const {
   if (addresses.empty()) return absl::UnavailableError("no node is running");
   auto client = RemoteClient::Connect(addresses, kAskTimeoutUs, RemoteClient::Patience::kWhileMajorityAnswers);
   if (!client.ok()) return client.status();
-  const auto timeout_us = std::chrono::duration_cast<std::chrono::microseconds>(kReadyTimeout).count();
-  return (*client)->ListTables(timeout_us).status();
+  return (*client)->ListTables(kReadyTimeoutUs).status();
 }
 
 absl::StatusOr<LocalCluster::Node> LocalCluster::AddNode() {

@@ -64,6 +64,9 @@ class LocalCluster {
   absl::Status StartNode(NodeId id);
   // Ends the node by SIGTERM, or after a while by SIGKILL. Returns OK if it is not up.
   absl::Status StopNode(NodeId id);
+  // Starts the node anew with the server program of Paths, while the others go on serving, and returns when it has
+  // caught up. A node that is up is only stopped if the program exists and all other nodes are up and have caught up.
+  absl::Status RestartNode(NodeId id);
   // Both go on with the other nodes after an error, and return the first one.
   absl::Status StartAll();
   absl::Status StopAll();
@@ -93,6 +96,8 @@ class LocalCluster {
   std::string LogFile(NodeId id) const;
   std::vector<std::string> Arguments(const Node& node) const;
   absl::Status WaitUntilAnswers(const Node& node) const;
+  // Makes sure that the cluster can do without the node, and lets other nodes lead its groups.
+  absl::Status Relieve(NodeId id) const;
 
   const Paths paths_;
   const int lock_;

@@ -98,11 +98,12 @@ absl::Status AddNode(LocalCluster& cluster) {
 }
 
 // The other commands end with the cluster's status.
-void ReportDone(const std::string& command, uint32_t node, const std::string& data_dir) {
+void ReportDone(const std::string& command, uint32_t node, const LocalCluster::Paths& paths) {
   if (command == "stop") std::printf("Stopped cluster.\n");
   if (command == "stop_node") std::printf("Stopped node %u.\n", node);
   if (command == "start_node") std::printf("Started node %u.\n", node);
-  if (command == "destroy") std::printf("Destroyed cluster in %s.\n", data_dir.c_str());
+  if (command == "restart_node") std::printf("Restarted node %u with %s.\n", node, paths.server_binary.c_str());
+  if (command == "destroy") std::printf("Destroyed cluster in %s.\n", paths.data_dir.c_str());
 }
 
 absl::Status Wipe(LocalCluster& cluster) {
@@ -137,6 +138,9 @@ int main(int argc, char** argv) {
   app.add_subcommand("add_node", "add a node, for tables to come; the others are restarted one by one");
   app.add_subcommand("start_node", "start one node")->add_option("NODE", node)->required();
   app.add_subcommand("stop_node", "stop one node")->add_option("NODE", node)->required();
+  app.add_subcommand("restart_node", "restart one node while the others serve; with --server-binary, as another build")
+      ->add_option("NODE", node)
+      ->required();
   app.add_subcommand("wipe", "stop, remove all data, and start empty");
   app.add_subcommand("destroy", "stop, and remove everything");
   try {
@@ -171,13 +175,15 @@ int main(int argc, char** argv) {
     status = (*cluster)->StartNode(sut::NodeId{node});
   } else if (command == "stop_node") {
     status = (*cluster)->StopNode(sut::NodeId{node});
+  } else if (command == "restart_node") {
+    status = (*cluster)->RestartNode(sut::NodeId{node});
   } else if (command == "wipe") {
     status = Wipe(**cluster);
   } else {
     status = (*cluster)->Destroy();
   }
   if (status.ok()) {
-    ReportDone(command, node, paths.data_dir);
+    ReportDone(command, node, paths);
     return 0;
   }
   std::fprintf(stderr, "sut-ctl: %s\n", std::string(status.message()).c_str());

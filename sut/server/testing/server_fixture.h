@@ -46,7 +46,7 @@ class ServerTest : public ::testing::Test {
       tablet->set_id(Bytes(RandomId<TabletId>()));
       tablet->set_hash_begin(TabletRange(i, 2).begin);
       tablet->set_hash_end(TabletRange(i, 2).end);
-      for (const NodeId node : servers_->ids()) {
+      for (const auto& [node, address] : client_->addresses()) {
         proto::ReplicaInfo* replica = tablet->add_replicas();
         replica->set_node(node.value);
         replica->set_replica(node.value);

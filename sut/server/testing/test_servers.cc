@@ -152,7 +152,9 @@ int FreePorts(int count) {
   SUT_CHECK(false, "free ports");
 }
 
-TestServers::TestServers(int count) {
+std::string BuiltServer() { return SUT_SERVER_BINARY; }
+
+TestServers::TestServers(int count, std::string program) : program_(std::move(program)) {
   for (int i = 1; i <= count; ++i) nodes_[NodeId{static_cast<uint32_t>(i)}] = {FreePort(), FreePort(), 0};
 }
 
@@ -176,7 +178,7 @@ std::vector<std::string> TestServers::Command(NodeId node, const std::string& da
     absl::StrAppend(&peers, peers.empty() ? "" : ",", id.value, "=", Address(id));
     absl::StrAppend(&members, members.empty() ? "" : ",", id.value);
   }
-  return {SUT_SERVER_BINARY,
+  return {program_,
           "--node-id",
           absl::StrCat(node.value),
           "--data-dir",

@@ -44,10 +44,13 @@ class TestDirectory {
 int FreePorts(int count);
 inline int FreePort() { return FreePorts(1); }
 
+// Returns the path of the sut-server of this build.
+std::string BuiltServer();
+
 class TestServers {
  public:
   // Node ids are 1..count; all of them hold the catalogue. Starts nothing.
-  explicit TestServers(int count);
+  explicit TestServers(int count, std::string program = BuiltServer());
   ~TestServers();  // kills what is still up
   TestServers(const TestServers&) = delete;
   TestServers& operator=(const TestServers&) = delete;
@@ -98,6 +101,7 @@ class TestServers {
   int Reap(NodeId node);
   std::string LogFile(NodeId node) const;
 
+  const std::string program_;
   TestDirectory directory_;
   std::map<NodeId, Node> nodes_;
 };
