@@ -61,7 +61,7 @@ sut::proto::Reply BlockingClient::Call(const sut::CallTarget& target, sut::proto
   }
 }
 
-BenchCluster::BenchCluster(uint32_t tablets) : servers_(kNodes) {
+BenchCluster::BenchCluster(uint32_t tablets, const std::string& server) : servers_(kNodes, server) {
   servers_.StartAll();
   client_ = servers_.Connect();
   SUT_CHECK(client_ != nullptr, "the servers answer");

@@ -41,7 +41,7 @@ class BenchCluster {
   static constexpr uint32_t kTablets = 3;
 
   // Makes a table of so many tablets, and returns when every one of them takes writes.
-  explicit BenchCluster(uint32_t tablets = kTablets);
+  explicit BenchCluster(uint32_t tablets = kTablets, const std::string& server = sut::BuiltServer());
 
   std::unique_ptr<BlockingClient> Connect() const;
   // Each is one linearizable operation, awaited.
