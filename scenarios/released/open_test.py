@@ -5,7 +5,7 @@ Each archive has the commit of the release as its name and holds what its progra
 
   plan.textproto    a plan that passes
   findings/NAME     a finding of the planted bug restore-merges-rows
-  campaign          a campaign with this bug that was interrupted in its first plans of 16
+  campaign          a campaign with this bug that was interrupted in its first plans of 16; 88b8eaa kept no campaigns
   data              one node of a cluster. shop.orders had the rows 1 and 2 when its snapshot was made, then 2 and 3
   orders.snapshot   the export of this snapshot
   backup            a backup of shop.orders with the rows 2 and 3
@@ -51,6 +51,8 @@ class ReleasedTest(unittest.TestCase):
         self.holdfast(0, "run", "--plan=plan.textproto")
         (finding,) = (self.folder / "findings").iterdir()
         self.assertIn("1 of 1 replays show the finding again", self.holdfast(1, "replay", str(finding)))
+
+    def check_campaign(self) -> None:
         stored = json.loads((self.folder / "campaign/campaign.json").read_text())
         resumed = self.holdfast(1, "run", "--resume", "--out=campaign", "--jobs=1", "--minimize-seconds=5")
         self.assertRegex(resumed, r"verdicts +0 pass, 0 vacuous, 0 unknown, 16 failed")
@@ -96,6 +98,8 @@ class ReleasedTest(unittest.TestCase):
                 with tarfile.open(archive) as files:
                     files.extractall(folder)
                 self.check_runs()
+                if archive.name != "88b8eaa.tar.gz":
+                    self.check_campaign()
                 self.check_cluster()
 
 
