@@ -1,9 +1,7 @@
 // Which share of the processor's time a run spends in calls of RocksDB: a sampling profiler within the process.
 //
-// Each sample is put down to RocksDB's library or to this program by its instruction pointer; one in another library
-// (libc, say) to the nearest caller that is one of the two. RocksDB is built without frame pointers, so callers are
-// found by looking through the stack for return addresses: an estimate. The simulated disk counts as inside where
-// RocksDB called it.
+// A sample counts for RocksDB if one of the functions on its stack has its name in that namespace. So the simulated
+// disk counts where RocksDB called it. The program must have its symbols.
 //
 // One at a time in a process; the timer's signal is SIGPROF.
 
@@ -21,7 +19,7 @@ class TimeProfile {
   TimeProfile(const TimeProfile&) = delete;
   TimeProfile& operator=(const TimeProfile&) = delete;
 
-  // False if RocksDB is not a library of its own in this process, or there is no timer: then nothing is measured.
+  // Returns false if there is no timer: then nothing is measured.
   bool Start();
   void Stop();
 
