@@ -1,4 +1,3 @@
-add_subdirectory(version)
 add_subdirectory(speed)
 
 # The schema of campaign.json stands alone, and so does its library, so that other programs read it without the rest of Holdfast.
@@ -7,9 +6,28 @@ holdfast_library(holdfast_campaign_json SRCS campaign_json.cc text_file.cc
   DEPS holdfast_campaign_result_proto nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings
   COLD)
 
+# The commit can change without a change of any CMakeLists.txt, so each build looks it up. The header is written only if it
+# differs.
+set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/commit.h)
+add_custom_target(holdfast_commit
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DHEADER=${commit_header}
+          -P ${PROJECT_SOURCE_DIR}/cmake/write_commit.cmake
+  BYPRODUCTS ${commit_header}
+  COMMENT "Looking up the commit"
+  VERBATIM)
+
+set(build_type "${CMAKE_BUILD_TYPE}")
+if(HOLDFAST_SANITIZE)
+  string(APPEND build_type " with ${HOLDFAST_SANITIZE}")
+endif()
+holdfast_library(holdfast_version SRCS build_info.cc DEPS holdfast_campaign_result_proto absl::time COLD)
+add_dependencies(holdfast_version holdfast_commit)
+target_compile_definitions(holdfast_version PRIVATE
+  HOLDFAST_VERSION="${PROJECT_VERSION}" HOLDFAST_BUILD_TYPE="${build_type}")
+
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 set(tests ${sources})
-list(FILTER sources EXCLUDE REGEX "(_test|/campaign_json|/text_file)\\.cc$")
+list(FILTER sources EXCLUDE REGEX "(_test|/build_info|/campaign_json|/text_file)\\.cc$")
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 
 holdfast_proto(holdfast_campaign_proto FILES trial.proto state.proto known_causes.proto COLD

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/investigation.h"
 #include "harness/campaign/known_plans.h"
 #include "harness/campaign/tally.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/plan/validate.h"
 
 namespace holdfast::campaign {
@@ -77,6 +77,8 @@ absl::Status RunningCampaign::Resume() {
 absl::Status RunningCampaign::Start() {
   const plan::Capabilities& system = options_.system->capabilities();
   SetSystem(system, state_.mutable_tally());
+  state_.set_repeats(options_.repeats);
+  state_.set_minimize_ms_max(options_.minimize_ms_max);
   if (!system.version.empty()) Note(absl::StrCat("the system under test was ", system.name, " ", system.version));
   if (absl::Status status = Save(); !status.ok()) return status;
   if (!Defers()) SettlePending();

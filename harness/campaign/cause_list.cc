@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_folder.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/result_text.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::campaign {

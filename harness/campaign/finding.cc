@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/result_text.h"
 #include "harness/campaign/text_file.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/plan/plan_text.h"
 
 namespace holdfast::campaign {
@@ -78,6 +78,10 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
   absl::StrAppend(&text, "Verdict: ", VerdictText(finding.result.verdict()), ". Found by: ", finding.found_by, ".\n");
   absl::StrAppend(&text, "Build: holdfast ", BuildText(ThisBuild()), ".\n");
   if (!finding.minimal.system().empty()) absl::StrAppend(&text, "System: ", finding.minimal.system(), ".\n");
+  if (const std::string& older = finding.minimal.use().older(); !older.empty()) {
+    absl::StrAppend(&text, "Two builds were mixed: --older=", older,
+                    ". The end of timeline.txt says which one each node ran.\n");
+  }
   for (const std::string& line : ResembledDefects(finding)) absl::StrAppend(&text, "It resembles ", line, ".\n");
   if (!finding.plan.bugs().empty()) {
     absl::StrAppend(&text, "Planted bugs:");

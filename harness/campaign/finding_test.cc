@@ -10,7 +10,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "harness/campaign/version/build_info.h"
+#include "harness/campaign/build_info.h"
 #include "harness/intree/capabilities.h"
 #include "harness/plan/generate/generator.h"
 

@@ -56,6 +56,7 @@ std::vector<std::string> StepLines(const Finding& finding) {
     if (lines.empty()) lines.emplace_back("start with");
     absl::StrAppend(&lines.front(), " ", setting.name(), "=", setting.value());
   }
+  if (!trial.use().older().empty()) lines.push_back("let some nodes run the older build in " + trial.use().older());
   for (const plan::Step& step : trial.plan().steps()) lines.push_back(InWordsOf(trial.system(), plan::StepText(step)));
   if (trial.has_crash_point()) lines.push_back(CrashPointText(trial.crash_point()));
   if (EpilogueHasRestored(finding)) {

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/minimize_run.h"
 #include "harness/campaign/result_text.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::campaign {

@@ -6,11 +6,11 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/tally.h"
 #include "harness/campaign/text_file.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/plan/plan_text.h"
 
 namespace holdfast::campaign {

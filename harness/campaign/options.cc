@@ -25,6 +25,7 @@ std::string RepeatCommand(const Settings& settings, uint64_t plans) {
   }
   const SystemUse& use = settings.use();
   if (!use.programs().empty()) absl::StrAppend(&command, " --programs=", ShellWord(use.programs()));
+  if (!use.older().empty()) absl::StrAppend(&command, " --older=", ShellWord(use.older()));
   if (!use.save().empty()) {
     absl::StrAppend(&command, " --save=", ShellWord(use.save()), " --restore=", ShellWord(use.restore()));
   }

@@ -14,7 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "harness/campaign/version/build_info.h"
+#include "harness/campaign/build_info.h"
 #include "harness/cli/common_options.h"
 #include "harness/cli/investigate.h"
 #include "harness/report/report.h"
@@ -72,6 +72,11 @@ absl::Status CheckPinned(const campaign::Settings& settings, const plan::Capabil
   return absl::OkStatus();
 }
 
+bool IsGiven(const CLI::App& command, const char* flag) {
+  const CLI::Option* option = command.get_option_no_throw(flag);
+  return option != nullptr && option->count() > 0;
+}
+
 // A campaign that goes on runs the plans that it would have run, on the same system. A flag that asks for others is a
 // mistake.
 absl::Status TakeStoredSettings(const CLI::App& command, CampaignFlags* flags) {
@@ -98,10 +103,13 @@ absl::Status TakeStoredSettings(const CLI::App& command, CampaignFlags* flags) {
       {"--speed", asked.speed() == stored.speed()},
   };
   for (const auto& [flag, is_same] : same) {
-    const CLI::Option* option = command.get_option_no_throw(flag);
-    if (option == nullptr || option->count() == 0 || is_same) continue;
+    if (!IsGiven(command, flag) || is_same) continue;
     return absl::InvalidArgumentError(absl::StrCat("--resume: ", flag, " is not that of the campaign in ",
                                                    flags->folder, "; leave it out, or start a new campaign"));
+  }
+  if (state->has_repeats() && !IsGiven(command, "--repeat")) flags->options.repeats = state->repeats();
+  if (state->has_minimize_ms_max() && !IsGiven(command, "--minimize-seconds") && !IsGiven(command, "--no-minimize")) {
+    flags->options.minimize_ms_max = state->minimize_ms_max();
   }
   TakeSystem(stored, &flags->system);
   StoreSystem(flags->system, &flags->options.settings);
@@ -161,7 +169,6 @@ void AddCampaignFlags(CLI::App* command, CampaignFlags* flags) {
 absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
   campaign::Options* const options = &flags->options;
   campaign::Settings* const settings = &options->settings;
-  const auto is_given = [&command](const char* flag) { return command.get_option(flag)->count() > 0; };
   if (absl::Status status = CheckBugs(flags->bugs, flags->system.system); !status.ok()) return status;
   *settings->mutable_bugs() = {flags->bugs.begin(), flags->bugs.end()};
   for (const std::string& text : flags->pinned) {
@@ -175,13 +182,13 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
   if (!flags->system.system.empty()) {
     // Restores of other systems stop the whole cluster, and nothing but the replies tells the order of operations
     // there, so many small plans find more than few large ones.
-    if (!is_given("--profile")) settings->set_profiles("general");
-    if (!is_given("--minimize-seconds") && flags->system.save.empty()) {
+    if (!IsGiven(command, "--profile")) settings->set_profiles("general");
+    if (!IsGiven(command, "--minimize-seconds") && flags->system.save.empty()) {
       options->minimize_ms_max = kSystemMinimizeMsMax;
     }
   }
   StoreSystem(flags->system, settings);
-  if (IsProcesses(flags->system) && !is_given("--plan-timeout")) options->pool.timeout_ms = kProcessTimeoutMs;
+  if (IsProcesses(flags->system) && !IsGiven(command, "--plan-timeout")) options->pool.timeout_ms = kProcessTimeoutMs;
   if (!flags->duration.empty()) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration("--duration", flags->duration);
     if (!duration.ok()) return duration.status();

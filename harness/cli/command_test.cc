@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/campaign_folder.h"
 
 namespace holdfast::cli {
 namespace {
@@ -176,6 +177,8 @@ TEST_F(CommandTest, WhatIsNotUnderstoodIsRefused) {
   ExpectRefused({"run", "--cluster=process", "--server-binary=no-server"}, "--server-binary no-server");
   ExpectRefused({"run", "--cluster=process", "--work-dir=no-directory"}, "--work-dir");
   ExpectRefused({"run", "--cluster=process", "--work-dir=/proc"}, "--work-dir /proc: ");
+  ExpectRefused({"run", "--older=."}, "--cluster=process");
+  ExpectRefused({"run", "--cluster=process", "--older=/no/such"}, "--older /no/such/holdfast-sut-server");
   ExpectRefused({"compare", "no-plan"}, "no-plan");
   ExpectRefused({"enumerate", Write("p", kHeader), "--node=4"}, "nodes 1 to 3");
   ExpectRefused({"enumerate", "p", "--kind=flood"}, "--kind");
@@ -495,6 +498,53 @@ TEST_F(CommandTest, AFindingInRealProcessesSaysHowOftenItFailedAgain) {
     ExpectRefused({"bugs", command, folder.string()}, "was found in real processes");
   }
   ExpectRefused({"debug", folder.string(), "--at=1"}, "was found in real processes");
+}
+
+// The older build is today's server behind a script that notes each start, and leaves a journal as release f28a2bb
+// does.
+TEST_F(CommandTest, AFindingOfTwoBuildsSaysSoAndReplaysWithBoth) {
+  const fs::path server = fs::path(HOLDFAST_BINARY).replace_filename("holdfast-sut-server");
+  const fs::path starts = directory_ / "starts";
+  const std::string script = absl::StrCat("#!/bin/sh\nmkdir \"${1%config}data/.chaos\" || exit\nbasename \"$1\" >>",
+                                          starts.string(), "\nexec ", server.string(), " \"$1\"\n");
+  fs::permissions(directory_ / Write("holdfast-sut-server", script), fs::perms::owner_all);
+  const std::string restart_all = "steps { gap_us: 2000000 fault { crash_all { restart_after_us: 1000 } } }\n";
+  Write("p", absl::StrCat(kHeader, kSnapshotSteps, restart_all, restart_all));
+  const Ended found =
+      Run({"run", "--cluster=process", "--plan=p", "--older=.", "--bug=restore-merges-rows", "--repeat=0"});
+  ASSERT_EQ(found.exit_code, 1) << found.out;
+  EXPECT_THAT(found.out, HasSubstr("let some nodes run the older build"));
+  EXPECT_THAT(found.out, Not(HasSubstr("can't start")));
+  const fs::path folder = *fs::directory_iterator(directory_ / "findings");
+  EXPECT_THAT(ReadFile(folder / "README.md"), HasSubstr("Two builds were mixed: --older=/"));
+  EXPECT_THAT(ReadFile(folder / "timeline.txt"), HasSubstr("older newer"));
+  EXPECT_THAT(ReadFile(folder / "timeline.txt"), HasSubstr("newer older"));
+  ASSERT_TRUE(fs::remove(starts));
+  EXPECT_EQ(Run({"replay", folder.string()}).exit_code, 1);
+  EXPECT_TRUE(fs::exists(starts));
+
+  Write("holdfast-sut-server", "#!/bin/sh\necho unknown option\nexit 2\n");
+  const Ended unable = Run({"run", "--cluster=process", "--plan=p", "--older=."});
+  EXPECT_EQ(unable.exit_code, 4) << unable.out;
+  EXPECT_THAT(unable.out, HasSubstr("the older build can't run this plan: unknown option"));
+}
+
+TEST_F(CommandTest, ACampaignThatGoesOnTreatsFindingsAsBeforeUnlessFlagsSayOtherwise) {
+  const auto options_after = [this](const std::vector<std::string>& arguments) {
+    EXPECT_EQ(Run(arguments).exit_code, 0);
+    const auto state = campaign::CampaignFolder::Read(directory_ / "night");
+    return state.ok() ? absl::StrCat(state->repeats(), " repeats, ", state->minimize_ms_max(), " ms") : "";
+  };
+  EXPECT_EQ(options_after({"run", "--out=night", "--seed=1", "--plans=2", "--repeat=0", "--no-minimize"}),
+            "0 repeats, 0 ms");
+  EXPECT_EQ(options_after({"run", "--out=night", "--resume", "--plans=3"}), "0 repeats, 0 ms");
+  EXPECT_EQ(options_after({"run", "--out=night", "--resume", "--repeat=2", "--minimize-seconds=7"}),
+            "2 repeats, 7000 ms");
+}
+
+TEST_F(CommandTest, TheShareOfRocksdbIsMeasured) {
+  const Ended ended = Run({"run", "--seed=1", "--plans=5", "--jobs=1", "--profile-time", "--verbose"});
+  EXPECT_THAT(ended.out, ContainsRegex(" [1-9][0-9]?\\.[0-9] % of the processor time went into calls of RocksDB"));
 }
 
 // A crash that waits for a probe that is hit less often than that.

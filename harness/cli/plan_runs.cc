@@ -7,12 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/finding.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/investigation.h"
 #include "harness/campaign/known_plans.h"
 #include "harness/campaign/result_text.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/investigate.h"
 #include "harness/cli/load_trial.h"

@@ -53,9 +53,10 @@ absl::StatusOr<std::unique_ptr<System>> OpenDriver(const SystemFlags& flags) {
 }  // namespace
 
 std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
-  if (flags.programs.empty() && flags.save.empty()) return std::nullopt;
+  if (flags.programs.empty() && flags.save.empty() && flags.older.empty()) return std::nullopt;
   campaign::SystemUse use;
   if (!flags.programs.empty()) use.set_programs(fs::absolute(flags.programs).string());
+  if (!flags.older.empty()) use.set_older(fs::absolute(flags.older).string());
   use.set_save(flags.save);
   use.set_restore(flags.restore);
   use.set_nodes(flags.nodes);
@@ -115,6 +116,10 @@ void AddSpeedOption(CLI::App* command, SystemFlags* flags) {
 void AddProcessOptions(CLI::App* command, SystemFlags* flags) {
   command->add_option("--server-binary", flags->server_binary, "The chaos build of the server [beside this command]")
       ->type_name("FILE");
+  command
+      ->add_option("--older", flags->older,
+                   "Mix two builds: at some starts, a node runs the holdfast-sut-server of this folder")
+      ->type_name("DIR");
   command->add_option("--work-dir", flags->work_dir, "Where clusters of processes keep their files [TMPDIR]")
       ->type_name("DIR");
   command->add_flag("--keep-data", flags->keep_data, "Leave the files of clusters of processes there");
@@ -123,6 +128,9 @@ void AddProcessOptions(CLI::App* command, SystemFlags* flags) {
 bool IsProcesses(const SystemFlags& flags) { return flags.cluster == "process" || !flags.system.empty(); }
 
 absl::StatusOr<ChosenSystem> ChosenSystem::Make(const SystemFlags& flags) {
+  if (!flags.older.empty() && (flags.cluster != "process" || !flags.system.empty())) {
+    return absl::InvalidArgumentError("--older is only for the servers of this project, with --cluster=process");
+  }
   ChosenSystem chosen;
   if (!flags.system.empty()) {
     absl::StatusOr<std::unique_ptr<System>> system = OpenDriver(flags);
@@ -142,6 +150,11 @@ absl::StatusOr<ChosenSystem> ChosenSystem::Make(const SystemFlags& flags) {
   options.disk_binary = driver::ProgramBeside("holdfast-disk");
   if (access(options.server_binary.c_str(), X_OK) != 0) {
     return absl::InvalidArgumentError(absl::StrCat("--server-binary ", options.server_binary, ": no such program"));
+  }
+  if (!flags.older.empty()) {
+    const absl::StatusOr<std::string> older = driver::FindProgram(fs::absolute(flags.older) / kServerName);
+    if (!older.ok()) return absl::InvalidArgumentError(absl::StrCat("--older ", older.status().message()));
+    options.older_binary = *older;
   }
   // The guard can only report that it made no directory. This attempt says why.
   if (const auto attempt = process::WorkDirectory::Create(flags.work_dir); !attempt.ok()) {

@@ -30,6 +30,7 @@ struct SystemFlags {
   std::string save = {};
   std::string restore = {};
   uint32_t nodes = 0;
+  std::string older = {};  // the folder with the chaos server of another build; empty: all nodes run the same one
 };
 
 // --cluster.
@@ -42,7 +43,7 @@ void AddBackupOptions(CLI::App* command, SystemFlags* flags);
 void AddSystemOption(CLI::App* command, SystemFlags* flags);
 // --speed.
 void AddSpeedOption(CLI::App* command, SystemFlags* flags);
-// --server-binary, --work-dir and --keep-data.
+// --server-binary, --older, --work-dir and --keep-data.
 void AddProcessOptions(CLI::App* command, SystemFlags* flags);
 
 // Returns whether plans run on real servers, where no two runs are the same.
@@ -68,6 +69,7 @@ void TakeSystem(const Stored& stored, SystemFlags* flags) {
   flags->system = stored.system();
   flags->speed = std::max(1U, stored.speed());
   if (flags->programs.empty()) flags->programs = stored.use().programs();
+  if (flags->older.empty()) flags->older = stored.use().older();
   if (flags->save.empty()) flags->save = stored.use().save();
   if (flags->restore.empty()) flags->restore = stored.use().restore();
   if (flags->nodes == 0) flags->nodes = stored.use().nodes();

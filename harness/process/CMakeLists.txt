@@ -15,7 +15,7 @@ holdfast_library(holdfast_node_process SRCS node_process.cc DEPS sut_base absl::
 holdfast_library(holdfast_mounted_disk SRCS mounted_disk.cc process_disks.cc DEPS holdfast_node_process holdfast_disk_faults COLD)
 
 holdfast_library(holdfast_process
-  SRCS cluster_status.cc disk_capture.cc fault_link.cc ledger_feed.cc node_watch.cc probe_traps.cc process_clients.cc
+  SRCS cluster_status.cc disk_capture.cc fault_link.cc ledger_feed.cc node_watch.cc older_build.cc probe_traps.cc process_clients.cc
        process_cluster.cc process_inspection.cc process_links.cc process_system.cc proxy_network.cc real_time.cc
        work_directory.cc
   DEPS holdfast_node_process holdfast_process_files holdfast_mounted_disk holdfast_intree holdfast_cluster holdfast_check holdfast_plan sut_remote sut_client sut_storage

@@ -17,6 +17,7 @@
 #include "harness/intree/plan_shape.h"
 #include "harness/intree/session_calls.h"
 #include "harness/process/errno_status.h"
+#include "harness/process/older_build.h"
 #include "harness/process/real_time.h"
 #include "harness/process/server_config.pb.h"
 #include "rocksdb/env.h"
@@ -42,6 +43,8 @@ constexpr int64_t kPatience = 2;
 constexpr size_t kLogLinesMax = 20;
 // sut::Server::kFatalExit: the server found that it can't go on.
 constexpr int kFatalExit = 3;
+// The server does not understand its config.
+constexpr int kUsageExit = 2;
 
 // Returns the last lines of a file.
 std::vector<std::string> LastLines(const std::string& file) {
@@ -286,7 +289,9 @@ absl::Status ProcessCluster::Restart(uint32_t node) {
   disks_->BeginLife(node);
   ledgers_.Begin({node, server.incarnation}, PathOf(node, absl::StrCat("ledger-", server.incarnation)));
   server.serving = false;
-  auto process = NodeProcess::Start({options_.server_binary, {PathOf(node, "config")}, PathOf(node, "log")});
+  server.was_synced_at_end = false;
+  const std::string& binary = IsOlder(node, server.incarnation) ? options_.older_binary : options_.server_binary;
+  auto process = NodeProcess::Start({binary, {PathOf(node, "config")}, PathOf(node, "log")});
   if (!process.ok()) return process.status();
   server.process = *std::move(process);
   watch_->Begin(node);
@@ -303,6 +308,9 @@ absl::Status ProcessCluster::Crash(uint32_t node, fault::Crash::Kind kind, uint6
 }
 
 void ProcessCluster::LosePower(uint32_t node, uint64_t salt) {
+  if (ServerAt(node).was_synced_at_end) {
+    refused_options_.emplace_back("a loss of power only kills a server of the older build, which does not sync");
+  }
   health_.Update(disks_->disk(node).LosePower(sut::Mix({plan_.seed(), node, salt})));
 }
 
@@ -343,6 +351,7 @@ void ProcessCluster::Bury(uint32_t node, const NodeProcess::End& end, const std:
   const bool was_serving = std::exchange(server.serving, false);
   server.process.reset();
   server.paused = false;
+  if (IsOlder(node, server.incarnation)) SyncForOlder(node);
   ledgers_.End(node);
   watch_->End(node);
   proxies_->SetNode(node, 0);
@@ -373,6 +382,10 @@ void ProcessCluster::ReportUnasked(uint32_t node, const NodeProcess::End& end, b
         absl::StrCat("another program has ended the server of node ", node, ": it was ", end.Text())));
     return;
   }
+  if (IsOlder(node, ServerAt(node).incarnation) && end.signal == 0 && end.exit_code == kUsageExit) {
+    health_.Update(absl::InternalError(absl::StrCat("the older build can't run this plan: ", absl::StrJoin(log, " "))));
+    return;
+  }
   check::Violation violation{.checker = "node", .invariant = "", .summary = "", .evidence = log};
   const std::string name = absl::StrCat("node ", node, " (incarnation ", ServerAt(node).incarnation, ")");
   if (end.signal == 0 && end.exit_code == kFatalExit) {
@@ -384,6 +397,29 @@ void ProcessCluster::ReportUnasked(uint32_t node, const NodeProcess::End& end, b
     violation.summary = absl::StrCat(name, " was not asked to end: it was ", end.Text());
   }
   observer_->OnViolation(violation);
+}
+
+// --- Two builds ------------------------------------------------------------------------------------------------------
+
+bool ProcessCluster::IsOlder(uint32_t node, uint32_t incarnation) const {
+  return !options_.older_binary.empty() && RunsOlderBuild(plan_.seed(), node, incarnation);
+}
+
+void ProcessCluster::SyncForOlder(uint32_t node) {
+  const absl::StatusOr<bool> had_journal = RemoveSyncJournal(disks_->DataDir(node));
+  ServerAt(node).was_synced_at_end = had_journal.value_or(false);
+  health_.Update(ServerAt(node).was_synced_at_end ? disks_->Sync(node) : had_journal.status());
+}
+
+std::string ProcessCluster::LogEnds() const {
+  std::string text;
+  for (uint32_t node = 1; node <= node_count() && !options_.older_binary.empty(); ++node) {
+    absl::StrAppend(&text, "builds of node ", node, ", start by start:");
+    for (uint32_t life = 1; life <= ServerAt(node).incarnation; ++life)
+      text += IsOlder(node, life) ? " older" : " newer";
+    text += "\n";
+  }
+  return text;
 }
 
 // --- Disks and clocks ------------------------------------------------------------------------------------------------

@@ -47,7 +47,8 @@ struct ProcessOptions {
   std::string disk_binary;    // holdfast-disk
   std::string work_dir;       // a directory of the cluster's own is made in it; empty: the system's for temporary files
   bool keep_directory = false;
-  int64_t speed = 1;  // 1..20
+  int64_t speed = 1;              // 1..20
+  std::string older_binary = {};  // the holdfast-sut-server of another build, see older_build.h; may be empty
 };
 
 class ProcessCluster final : public IntreeCluster, public Clocks, public Replicas {
@@ -74,6 +75,8 @@ class ProcessCluster final : public IntreeCluster, public Clocks, public Replica
   void Resume(uint32_t node) override;
   // Returns the options of the plan that a real machine does not keep up with, and why disks have no faults.
   std::vector<std::string> Refused() const override { return refused_options_; }
+  // Returns which build each node ran in each of its lives, if there are two builds.
+  std::string LogEnds() const override;
   absl::Status Health() const override { return health_.ok() ? disks_->Health() : health_; }
   Network* network() override { return links_.get(); }
   Disks* disks() override { return disks_.get(); }
@@ -113,7 +116,8 @@ class ProcessCluster final : public IntreeCluster, public Clocks, public Replica
     uint32_t incarnation = 0;
     std::unique_ptr<NodeProcess> process;  // null: down
     bool serving = false;
-    bool paused = false;  // by a fault, not by an inspection
+    bool paused = false;             // by a fault, not by an inspection
+    bool was_synced_at_end = false;  // by the harness, see RemoveSyncJournal
   };
 
   // `real`: the plan with the constants that the nodes get. `node_options`: the same constants.
@@ -130,6 +134,9 @@ class ProcessCluster final : public IntreeCluster, public Clocks, public Replica
   void LookAtDisk(uint32_t node);
   // The server's process has ended. `why` is empty unless the harness ended it.
   void Bury(uint32_t node, const NodeProcess::End& end, const std::string& why);
+  bool IsOlder(uint32_t node, uint32_t incarnation) const;
+  // Makes up for the syncs that an older server has only noted. REQUIRES: it has ended.
+  void SyncForOlder(uint32_t node);
   void ReportUnasked(uint32_t node, const NodeProcess::End& end, bool was_serving);
   void ReportFailure(const std::string& what, const absl::Status& why);
   // Takes from the disk of a dead node what a loss of power would have taken.

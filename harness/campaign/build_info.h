@@ -1,8 +1,8 @@
 // These functions say which build of Holdfast runs, where and when. Findings and campaigns store it, so that a replay
 // can say that another build found them.
 
-#ifndef HARNESS_CAMPAIGN_VERSION_BUILD_INFO_H_
-#define HARNESS_CAMPAIGN_VERSION_BUILD_INFO_H_
+#ifndef HARNESS_CAMPAIGN_BUILD_INFO_H_
+#define HARNESS_CAMPAIGN_BUILD_INFO_H_
 
 #include <string>
 
@@ -22,4 +22,4 @@ std::string NowText();
 
 }  // namespace holdfast
 
-#endif  // HARNESS_CAMPAIGN_VERSION_BUILD_INFO_H_
+#endif  // HARNESS_CAMPAIGN_BUILD_INFO_H_
