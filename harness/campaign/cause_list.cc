@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_folder.h"
 #include "harness/campaign/cause.h"
 #include "harness/campaign/finding_text.h"
 #include "harness/campaign/result_text.h"
-#include "harness/campaign/version/build_info.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::campaign {
@@ -87,7 +87,7 @@ Cause CauseOf(const Finding& finding) {
   DescribeFinding(finding, &cause);
   cause.set_found_by(finding.found_by);
   cause.set_steps_found(static_cast<uint32_t>(finding.plan.steps_size()));
-  cause.set_first_commit(ThisBuild().commit);
+  cause.set_first_commit(ThisBuild().commit());
   return cause;
 }
 
