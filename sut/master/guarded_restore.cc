@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "sut/base/hybrid_clock.h"
@@ -27,12 +28,14 @@ RestoreStep NothingFirst(const RestoreCommand& restore) {
   return step;
 }
 
-// The schedule that covers any table of the snapshot; null if none does.
-const ScheduleInfo* ScheduleFor(const CatalogueState& state, const SnapshotInfo& snapshot) {
+// Returns the schedule of each table of the snapshot that has one.
+std::vector<const ScheduleInfo*> SchedulesFor(const CatalogueState& state, const SnapshotInfo& snapshot) {
+  std::vector<const ScheduleInfo*> schedules;
   for (const std::string& table : snapshot.tables()) {
-    if (const ScheduleInfo* schedule = rules::ScheduleOf(state, table); schedule != nullptr) return schedule;
+    if (const ScheduleInfo* schedule = rules::ScheduleOf(state, table); schedule != nullptr)
+      schedules.push_back(schedule);
   }
-  return nullptr;
+  return schedules;
 }
 
 // Returns why the schedule can't go back to that moment, as far as that is certain already.
@@ -75,11 +78,28 @@ proto::CatalogueCommand FirstSnapshot(const ScheduleInfo& schedule, const std::s
   const RestorationId id = IdFromBytes<RestorationId>(restoration).value();
   proto::CatalogueCommand command;
   proto::CatalogueCommand::CreateSnapshot* create = command.mutable_create_snapshot();
-  create->set_id(UuidBytes(Mix({id.hi, id.lo, 1}), Mix({id.hi, id.lo, 2})));
+  const ScheduleId of = IdFromBytes<ScheduleId>(schedule.id()).value();
+  create->set_id(UuidBytes(Mix({id.hi, id.lo, of.hi, of.lo, 1}), Mix({id.hi, id.lo, of.hi, of.lo, 2})));
   *create->mutable_tables() = schedule.tables();
   create->set_keeps_history(true);
   create->set_schedule(schedule.id());
   return command;
+}
+
+// Returns nothing once the snapshot that comes first is complete.
+std::optional<RestoreStep> StepToFirstSnapshot(const CatalogueState& state, const ScheduleInfo& schedule,
+                                               const std::string& restoration) {
+  proto::CatalogueCommand first = FirstSnapshot(schedule, restoration);
+  const SnapshotInfo* made = rules::Find(state.snapshots, first.create_snapshot().id());
+  if (made == nullptr) return RestoreStep{.kind = RestoreStep::Kind::kCreateFirst, .command = std::move(first)};
+  if (made->state() == SnapshotInfo::CREATING || made->state() == SnapshotInfo::FAILING) {
+    return RestoreStep{.kind = RestoreStep::Kind::kWait};
+  }
+  if (made->state() != SnapshotInfo::COMPLETE) {
+    return NoRestore(proto::SNAPSHOT_NOT_COMPLETE,
+                     "The snapshot that comes before the restore, so that it can be undone, has failed; try again");
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -87,6 +107,7 @@ proto::CatalogueCommand FirstSnapshot(const ScheduleInfo& schedule, const std::s
 RestoreStep NextRestoreStep(const CatalogueState& state, const RestoreCommand& wanted, uint64_t now_us, BugSet bugs) {
   const bool to_schedule = !wanted.schedule().empty();
   const ScheduleInfo* schedule = nullptr;
+  std::vector<const ScheduleInfo*> guards;
   if (const auto* known = rules::Find(state.restorations, wanted.restoration()); known != nullptr) {
     RestoreCommand again = wanted;
     if (to_schedule) again.set_snapshot(known->snapshot());
@@ -99,26 +120,20 @@ RestoreStep NextRestoreStep(const CatalogueState& state, const RestoreCommand& w
                        absl::StrCat("Could not find snapshot schedule: ", rules::Shown(wanted.schedule())));
     }
     if (auto refusal = CantGoBack(state, *schedule, wanted.time(), now_us, bugs)) return *std::move(refusal);
+    guards = {schedule};
   } else {
     RestoreStep alone = NothingFirst(wanted);
     const SnapshotInfo* snapshot = rules::Find(state.snapshots, wanted.snapshot());
-    if (snapshot != nullptr) schedule = ScheduleFor(state, *snapshot);
-    if (schedule == nullptr) return alone;
+    if (snapshot != nullptr) guards = SchedulesFor(state, *snapshot);
+    if (guards.empty()) return alone;
     // The directories of an import are looked at later. Any other obstacle may be gone when the log gets to the
     // request, which must not run unguarded then.
     alone.command.mutable_restore_snapshot()->set_placed(true);
     const Transition tried = Decide(state, alone.command, bugs);
     if (!tried.changes()) return NoRestore(tried.reply.code(), tried.reply.message());
   }
-  proto::CatalogueCommand first = FirstSnapshot(*schedule, wanted.restoration());
-  const SnapshotInfo* made = rules::Find(state.snapshots, first.create_snapshot().id());
-  if (made == nullptr) return {.kind = RestoreStep::Kind::kCreateFirst, .command = std::move(first)};
-  if (made->state() == SnapshotInfo::CREATING || made->state() == SnapshotInfo::FAILING) {
-    return {.kind = RestoreStep::Kind::kWait};
-  }
-  if (made->state() != SnapshotInfo::COMPLETE) {
-    return NoRestore(proto::SNAPSHOT_NOT_COMPLETE,
-                     "The snapshot that comes before the restore, so that it can be undone, has failed; try again");
+  for (const ScheduleInfo* guard : guards) {
+    if (auto step = StepToFirstSnapshot(state, *guard, wanted.restoration())) return *std::move(step);
   }
   if (!to_schedule) return NothingFirst(wanted);
   const SnapshotInfo* source = FindSnapshot(state, *schedule, wanted.time());

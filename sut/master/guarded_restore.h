@@ -1,7 +1,7 @@
 // Restores of tables that have a snapshot schedule: which snapshot they are made from, and what comes before them.
 //
 // A restore loses everything that it does not bring back. Where a schedule covers a table, each restore therefore
-// begins with another snapshot of the schedule, so that it can be undone. Its id follows from the restoration's, so
+// begins with another snapshot of each such schedule, so that it can be undone. Its id follows from theirs, so
 // that a request that is repeated finds it again.
 //
 // Contract: a pure function. The master's leader calls it for each attempt of the request, and does what it says. What
