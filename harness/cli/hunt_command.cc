@@ -220,7 +220,7 @@ void AddHuntCommand(CLI::App* bugs, int* exit_code) {
   campaign::Settings* const settings = &flags->options.settings;
   settings->set_seed(1);
   // What looks for trouble most widely, in turn.
-  settings->set_profiles("default,everything,membership,disk,tables,history");
+  settings->set_profiles("default,everything,membership,disk,tables,history,splits,schedules");
   flags->options.minimize_ms_max = 40'000;
   AddBugArguments(command, &flags->names);
   command->add_flag("--all", flags->all, "Every bug of the catalogue");

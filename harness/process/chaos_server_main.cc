@@ -51,6 +51,7 @@ absl::StatusOr<sut::Server::Options> OptionsOf(const ServerConfig& config) {
   plan::Plan plan;
   *plan.mutable_options() = config.options();
   *plan.mutable_bugs() = config.bugs();
+  *plan.mutable_shape() = config.shape();
   const auto node_options = NodeOptionsOf(plan);
   if (!node_options.ok()) return node_options.status();
   sut::Server::Options options;

@@ -8,10 +8,9 @@
 #include "harness/plan/placement.h"
 
 namespace holdfast::process {
-ClusterStatus::ClusterStatus(const plan::Plan& plan, const PlanIds& ids) {
+ClusterStatus::ClusterStatus(const plan::Plan& plan, const PlanIds& ids) : ids_(&ids) {
   const auto add = [&](uint32_t object) {
     tablets_[object] = sut::Bytes(ids.Tablet(object));
-    objects_[tablets_[object]] = object;
     nodes_of_object_[object] = plan::NodesOfObject(plan, object);
   };
   const std::set<uint32_t> dropped = plan::TablesDroppedBy(plan);
@@ -33,18 +32,41 @@ void ClusterStatus::Set(uint32_t node, sut::proto::NodeStatus status) {
 void ClusterStatus::TakeGroups(const sut::proto::NodeStatus& status) {
   using sut::proto::ReplicaInfo;
   changing_.clear();
+  awaited_by_splits_ = {status.awaited_by_splits().begin(), status.awaited_by_splits().end()};
   for (const sut::proto::NodeStatus::Group& group : status.groups()) {
-    const auto object = objects_.find(group.tablet());
-    if (object == objects_.end()) continue;
-    std::map<uint64_t, uint32_t> members;
-    for (const ReplicaInfo& replica : group.replicas()) {
-      if (replica.role() != ReplicaInfo::VOTER) changing_.insert(object->second);
-      if (replica.role() != ReplicaInfo::REMOVED) members[replica.replica()] = replica.node();
+    const ObjectRange objects = ObjectsOf(group.tablet());
+    for (uint32_t object = objects.first; objects.contains(object); ++object) {
+      tablets_[object] = group.tablet();
+      std::map<uint64_t, uint32_t> members;
+      for (const ReplicaInfo& replica : group.replicas()) {
+        if (replica.role() != ReplicaInfo::VOTER) changing_.insert(object);
+        if (replica.role() != ReplicaInfo::REMOVED) members[replica.replica()] = replica.node();
+      }
+      std::vector<uint32_t>& nodes = nodes_of_object_[object];
+      nodes.clear();
+      for (const auto& [replica, node] : members) nodes.push_back(node);
     }
-    std::vector<uint32_t>& nodes = nodes_of_object_[object->second];
-    nodes.clear();
-    for (const auto& [replica, node] : members) nodes.push_back(node);
   }
+}
+
+ObjectRange ClusterStatus::ObjectsOf(const std::string& tablet) const {
+  const auto id = sut::IdFromBytes<sut::TabletId>(tablet);
+  const PlannedTablet* planned = id.ok() ? ids_->Find(*id) : nullptr;
+  return planned == nullptr ? ObjectRange{.count = 0} : planned->objects;
+}
+
+std::optional<uint32_t> ClusterStatus::NodeInSplit() const {
+  for (const uint32_t node : awaited_by_splits_) {
+    if (!left_out_.contains(node)) return node;
+  }
+  const auto is_parent = [this](const Replica& replica) {
+    const ObjectRange objects = ObjectsOf(replica.tablet());
+    return objects.count > 1 && ObjectsOf(tablets_.at(objects.first)).count < objects.count;
+  };
+  for (const auto& [node, status] : nodes_) {
+    if (!left_out_.contains(node) && std::ranges::any_of(status.replicas(), is_parent)) return node;
+  }
+  return std::nullopt;
 }
 
 const ClusterStatus::Replica* ClusterStatus::ReplicaAt(uint32_t node, uint32_t object) const {
@@ -70,7 +92,9 @@ std::optional<uint32_t> ClusterStatus::LeaderOf(uint32_t object) const {
 }
 
 bool ClusterStatus::IsQuiet(std::vector<std::string>* reasons) const {
-  bool quiet = true;
+  const std::optional<uint32_t> in_split = NodeInSplit();
+  if (in_split && reasons != nullptr) reasons->push_back(absl::StrCat("a split waits for node ", *in_split));
+  bool quiet = !in_split;
   for (const auto& [object, nodes] : nodes_of_object_) quiet = GroupIsQuiet(object, reasons) && quiet;
   return quiet;
 }
@@ -106,7 +130,7 @@ bool ClusterStatus::GroupIsQuiet(uint32_t object, std::vector<std::string>* reas
       disturb("node ", node, " has applied ", replica->applied().index(), " of ", leader.commit(),
               replica->out_of_service() ? ", out of service" : "");
     } else if (!replica->idle()) {
-      disturb("node ", node, " is busy");
+      disturb("node ", node, " is busy", replica->busy_with().empty() ? "" : " with ", replica->busy_with());
     }
   }
   return quiet;

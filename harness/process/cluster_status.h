@@ -21,6 +21,7 @@ namespace holdfast::process {
 
 class ClusterStatus {
  public:
+  // The ids outlive the status.
   ClusterStatus(const plan::Plan& plan, const PlanIds& ids);
 
   void Set(uint32_t node, sut::proto::NodeStatus status);
@@ -48,9 +49,13 @@ class ClusterStatus {
   const std::vector<uint32_t>& NodesOf(uint32_t object) const { return nodes_of_object_.at(object); }
   // Objects whose groups the newest catalogue wants to be others than they are.
   const std::set<uint32_t>& changing() const { return changing_; }
+  // Returns a node that has not done its part of a split yet.
+  std::optional<uint32_t> NodeInSplit() const;
 
  private:
   using Replica = sut::proto::NodeStatus::Replica;
+  // Returns no objects for a tablet that the plan does not make.
+  ObjectRange ObjectsOf(const std::string& tablet) const;
   void TakeGroups(const sut::proto::NodeStatus& status);
   // Null if the node is not known to host one.
   const Replica* ReplicaAt(uint32_t node, uint32_t object) const;
@@ -58,9 +63,10 @@ class ClusterStatus {
   bool IsGone(uint32_t object) const;
   bool GroupIsQuiet(uint32_t object, std::vector<std::string>* reasons) const;
 
+  const PlanIds* ids_;
   std::set<uint32_t> may_go_;                                  // objects of tables that the plan drops
   std::map<uint32_t, std::string> tablets_;                    // by object, as bytes
-  std::map<std::string, uint32_t> objects_;                    // by tablet
+  std::set<uint32_t> awaited_by_splits_;                       // nodes
   std::map<uint32_t, std::vector<uint32_t>> nodes_of_object_;  // the master's too
   std::set<uint32_t> changing_;
   uint64_t catalogue_index_ = 0;  // applied by the master's replica whose catalogue is the newest

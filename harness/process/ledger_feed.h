@@ -15,6 +15,7 @@
 #include "harness/cluster/cluster.h"
 #include "harness/intree/disk_inspection.h"
 #include "harness/intree/plan_ids.h"
+#include "harness/intree/tablet_lines.h"
 #include "harness/process/ledger_file.h"
 
 namespace holdfast::process {
@@ -25,8 +26,8 @@ class LedgerFeed {
     std::function<void(uint32_t node, uint16_t port)> on_serving;  // the node listens there on 127.0.0.1
     std::function<void(uint32_t probe)> on_probe;
   };
-  // The observer outlives the feed.
-  LedgerFeed(const PlanIds& ids, ClusterObserver* observer, Reports reports);
+  // The lines and the observer outlive the feed.
+  LedgerFeed(const PlanIds& ids, TabletLines* lines, ClusterObserver* observer, Reports reports);
 
   // A life of the node begins, and writes its ledger to this file.
   void Begin(const NodeLife& life, const std::string& file);
@@ -41,10 +42,10 @@ class LedgerFeed {
     std::unique_ptr<LedgerReader> ledger;
   };
   void Take(const NodeLife& life, const LedgerRecord& record);
-  void TakeEntry(const NodeLife& life, const LedgerRecord::Entry& entry, bool has_begun);
-  check::ReplicaName NameOf(const NodeLife& life, const std::string& tablet) const;
+  void TakeEntry(const NodeLife& life, const LedgerRecord::Entry& entry, TabletLines::Stage stage);
 
   const PlanIds ids_;
+  TabletLines* const lines_;
   ClusterObserver* const observer_;
   const Reports reports_;
   std::map<uint32_t, Node> nodes_;

@@ -90,7 +90,7 @@ ProcessCluster::ProcessCluster(const plan::Plan& real, int64_t recovery_us_max, 
       observer_(observer),
       loop_us_at_start_(loop_.NowUs()),
       status_(plan_, ids_),
-      ledgers_(ids_, observer,
+      ledgers_(ids_, &lines_, observer,
                {.on_serving =
                     [this](uint32_t node, uint16_t port) {
                       ServerAt(node).serving = true;
@@ -231,7 +231,7 @@ void ProcessCluster::Abandon(uint32_t session) {
 }
 
 void ProcessCluster::SendMaintenance(uint32_t node, uint32_t object, const sut::proto::Maintenance& maintenance) {
-  watch_->Maintain(node, sut::Bytes(ids_.Tablet(object)), maintenance);
+  watch_->Maintain(node, sut::Bytes(lines_.Present(object).id), maintenance);
 }
 
 // The servers are asked anew, since the answer decides which disk may be lost.
@@ -241,7 +241,7 @@ absl::StatusOr<std::vector<uint32_t>> ProcessCluster::MembersOf(uint32_t object)
 
 bool ProcessCluster::ChangesGroups() const {
   const ClusterStatus now = AskWhoAnswers();
-  return !now.LeaderOf(check::kMasterObject).has_value() || !now.changing().empty();
+  return !now.LeaderOf(check::kMasterObject).has_value() || !now.changing().empty() || now.NodeInSplit();
 }
 
 // --- The life of servers ---------------------------------------------------------------------------------------------
@@ -269,6 +269,7 @@ absl::Status ProcessCluster::WriteConfig(uint32_t node) const {
   }
   *config.mutable_options() = plan_.options();
   *config.mutable_bugs() = plan_.bugs();
+  if (ids_.has_splits()) *config.mutable_shape() = plan_.shape();
   config.set_ledger_file(PathOf(node, absl::StrCat("ledger-", ServerAt(node).incarnation)));
   config.set_control_file(directory_->path() + "/control");
   config.set_cluster(Hex(sut::ClusterId{sut::Mix({plan_.seed(), 1}) | 1, sut::Mix({plan_.seed(), 2})}));

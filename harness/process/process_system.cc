@@ -13,6 +13,11 @@ ProcessSystem::ProcessSystem(ProcessOptions options)
       "rows in the memory of a running node: its disk is judged, as its death at that moment would leave it; a quiet "
       "cluster is flushed first",
   };
+  if (!options_.older_binary.empty()) {
+    // The servers of f28a2bb neither split tablets nor change schedules (sut/upgrades.md).
+    capabilities_.abilities.erase(plan::Ability::kSplits);
+    capabilities_.abilities.erase(plan::Ability::kSchedules);
+  }
 }
 
 absl::StatusOr<std::unique_ptr<Cluster>> ProcessSystem::MakeCluster(const plan::Plan& plan, ClusterObserver* observer) {

@@ -73,6 +73,18 @@ TEST_F(ClusterStatusTest, OfTwoThatLeadTheOneOfTheHigherTermIsMeant) {
   EXPECT_EQ(status_.LeaderOf(0), 1u);
 }
 
+TEST_F(ClusterStatusTest, ASplitKeepsTheClusterBusyUnlessItWaitsForADamagedNode) {
+  SetAllQuiet();
+  sut::proto::NodeStatus node = QuietNode(1);
+  node.add_awaited_by_splits(3);
+  status_.Set(1, node);
+  std::vector<std::string> reasons;
+  EXPECT_FALSE(status_.IsQuiet(&reasons));
+  EXPECT_THAT(reasons, ElementsAre("a split waits for node 3"));
+  status_.LeaveOut(3);
+  EXPECT_TRUE(status_.IsQuiet(nullptr));
+}
+
 TEST_F(ClusterStatusTest, GroupsAreThoseOfTheNewestCatalogue) {
   using sut::proto::ReplicaInfo;
   EXPECT_THAT(status_.NodesOf(0), ElementsAre(1, 2, 3)) << "the plan's";

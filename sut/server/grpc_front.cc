@@ -46,6 +46,8 @@ bool IsClientRequest(const proto::Request& request) {
     case proto::Request::kCreateReplica:
     case proto::Request::kDeleteReplica:
     case proto::Request::kCloseTablet:
+    case proto::Request::kSealTablet:
+    case proto::Request::kOversized:
     case proto::Request::kSnapshot:
     case proto::Request::kChangeGroup:
     case proto::Request::BODY_NOT_SET:

@@ -24,6 +24,7 @@ grpc::StatusCode StatusCodeOf(proto::Code code) {
     case proto::STALE_REQUEST:
       return grpc::StatusCode::OUT_OF_RANGE;
     case proto::NOT_LEADER:
+    case proto::TABLET_SPLIT:
     case proto::WRONG_TYPE:
     case proto::SESSION_CLOSED:
     case proto::SNAPSHOT_NOT_COMPLETE:

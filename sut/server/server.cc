@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "rocksdb/env.h"
 #include "sut/base/check.h"
+#include "sut/master/split_rules.h"
 #include "sut/node/node.h"
 #include "sut/server/call_transport.h"
 #include "sut/server/client_id.h"
@@ -355,9 +356,11 @@ proto::NodeStatus Server::Impl::Status() const {
     one->mutable_flushed()->set_term(flushed.term.value);
     one->mutable_flushed()->set_index(flushed.index.value);
     one->set_idle(replica->idle());
+    one->set_busy_with(std::string(replica->busy_with()));
     one->set_maintaining(replica->maintaining());
   }
   if (node_->catalogue() == nullptr) return status;
+  for (const uint32_t node : rules::NodesAwaitedBySplits(*node_->catalogue())) status.add_awaited_by_splits(node);
   for (const auto& [id, table] : node_->catalogue()->tables) {
     for (const proto::TabletInfo& tablet : table.tablets()) {
       proto::NodeStatus::Group* group = status.add_groups();

@@ -24,6 +24,7 @@ struct Flags {
   std::string master_members;
   int http_port = 0;
   uint64_t log_entries = 4096;
+  uint64_t split_after_bytes = 0;
 };
 
 int Complain(const std::string& what, int code) {
@@ -46,6 +47,7 @@ sut::NodeOptions OptionsForWork(uint64_t log_entries) {
 absl::StatusOr<sut::Server::Options> OptionsOf(const Flags& flags) {
   sut::Server::Options options;
   options.node = OptionsForWork(flags.log_entries);
+  options.node.split_after_bytes = flags.split_after_bytes;
   const auto id = sut::ParseNodeId(flags.node_id);
   if (!id.ok()) return id.status();
   options.id = *id;
@@ -82,6 +84,9 @@ int main(int argc, char** argv) {
                  "a tablet is flushed after so many writes, and keeps as many in its log for nodes that lag")
       ->capture_default_str()
       ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--split-after-bytes", flags.split_after_bytes,
+                 "a tablet splits when its rows have so many bytes; by default it splits only by command")
+      ->check(CLI::Range(int64_t{0}, int64_t{1} << 40));
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp& help) {
