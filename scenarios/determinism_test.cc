@@ -81,7 +81,7 @@ TEST(DeterminismScenario, WhatIsRecordedBesidesChangesNothing) {
   const campaign::Trial trial = TrialOf(PlanOf(7, plan::DefaultProfile()));
   const run::Result plain = RunTrialInChild(trial, {});
   const run::Result recorded =
-      RunTrialInChild(trial, {.keep_history = true, .keep_timeline = true, .profile_time = true});
+      RunTrialInChild(trial, {.runner = {.keep_history = true, .keep_timeline = true}, .profile_time = true});
   EXPECT_FALSE(recorded.timeline().empty());
   std::vector<std::string> differences;
   EXPECT_TRUE(campaign::SameRun(plain, recorded, &differences)) << differences.front();

@@ -26,10 +26,11 @@ using testing::Not;
 // Lower layers first. A folder that is missing here may be included by no other, and is refused itself.
 const std::vector<std::string> kClusterLayers = {"base",   "proto",  "raft", "runtime", "storage", "tablet", "master",
                                                  "backup", "client", "cql",  "node",    "server",  "tools"};
-const std::vector<std::string> kHarnessLayers = {
-    "history",        "check/linearize",  "check",    "plan",   "plan/shrink",    "plan/generate",  "cluster", "run",
-    "campaign/speed", "campaign/version", "campaign", "report", "report/explain", "report/picture", "intree",  "sim",
-    "disk",           "process",          "driver",   "cli"};
+const std::vector<std::string> kHarnessLayers = {"history",        "check/linearize", "check",   "plan",
+                                                 "plan/shrink",    "plan/generate",   "cluster", "run",
+                                                 "campaign/speed", "campaign",        "report",  "report/explain",
+                                                 "report/picture", "intree",          "sim",     "disk",
+                                                 "process",        "driver",          "cli"};
 // These know no system under test by name.
 const std::vector<std::string> kNeutralFolders = {"history", "check", "plan", "cluster", "run", "campaign", "report"};
 

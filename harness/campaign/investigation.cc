@@ -38,7 +38,7 @@ absl::StatusOr<run::Result> Record(const run::Result& wanted, int runs_max, cons
   absl::StatusOr<TrialReport> report;
   for (int i = 0; i < runs_max; ++i) {
     report = RunIsolated(
-        finding.minimal, {.system = options.system, .keep_history = true, .keep_timeline = true},
+        finding.minimal, {.system = options.system, .runner = {.keep_history = true, .keep_timeline = true}},
         // In the simulator this takes a moment, and a finding without it is worth less.
         {.timeout_ms = options.pool.timeout_ms, .should_stop = runs_max > 1 ? options.should_stop : nullptr});
     if (!report.ok()) return report.status();
@@ -63,7 +63,7 @@ absl::Status RecordOnce(const run::Result& wanted, const Options& options, Findi
 // Runs the minimal plan once more with a look at all replicas after each change.
 void FindFirstSign(const Options& options, Finding* finding) {
   const absl::StatusOr<TrialReport> report =
-      RunIsolated(finding->minimal, {.system = options.system, .looks_always = true}, options.isolated());
+      RunIsolated(finding->minimal, {.system = options.system, .runner = {.looks_always = true}}, options.isolated());
   if (!report.ok() || report->result().verdict() != run::Result::FAIL) return;
   finding->first_sign = report->result();
   if (!options.same_failure(report->result(), finding->result)) {

@@ -28,8 +28,8 @@ absl::Status RunKnownPlans(const KnownPlans& plans, const Options& options) {
                               const Trial trial = trial_of(number);
                               const bool is_live = trial.cluster() == PROCESSES;
                               return RunTrial(trial, {.system = options.system,
-                                                      .keep_history = is_live,
-                                                      .keep_timeline = is_live || plans.keep_timeline});
+                                                      .runner = {.keep_history = is_live,
+                                                                 .keep_timeline = is_live || plans.keep_timeline}});
                             },
                         .done =
                             [&](uint64_t number, const TrialReport& report) {

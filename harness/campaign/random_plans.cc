@@ -71,11 +71,10 @@ absl::Status RandomPlans::Run(const Part& part) {
   };
   // A run in processes can't be had again, so each is recorded, and its cluster gets a child of its own.
   const bool is_live = settings.cluster() == PROCESSES;
-  const TrialOptions recorded{.system = options_.system,
-                              .keep_history = is_live,
-                              .keep_timeline = is_live,
-                              .profile_time = options_.profile_time,
-                              .changes_a_row = options_.changes_a_row};
+  const TrialOptions recorded{
+      .system = options_.system,
+      .runner = {.keep_history = is_live, .keep_timeline = is_live, .changes_a_row = options_.changes_a_row},
+      .profile_time = options_.profile_time};
   WorkerPoolOptions pool = options_.pool;
   if (is_live) pool.tasks_per_child = 1;
   const Runs runs{.next = [&]() -> std::optional<uint64_t> {

@@ -80,17 +80,7 @@ void CountPoints(const CrashPoints& crash_points, uint32_t nodes, TrialReport* r
 TrialReport RunOnce(const Trial& trial, const TrialOptions& options) {
   TrialReport report;
   std::vector<CrashPoint> struck;
-  run::RunPlanOptions run;
-  run.runner.keep_history = options.keep_history;
-  run.runner.keep_timeline = options.keep_timeline;
-  run.runner.keep_events = options.keep_events;
-  run.runner.keep_first_probes = options.keep_first_probes;
-  run.runner.are_steps_over = options.are_steps_over;
-  run.runner.last_event = options.last_event;
-  run.runner.end_us = options.end_us;
-  run.runner.keep_state = options.keep_state;
-  run.runner.looks_always = options.looks_always;
-  run.runner.changes_a_row = options.changes_a_row;
+  run::RunPlanOptions run{.runner = options.runner};
   run.after_start = [&](Cluster* cluster) {
     if (trial.has_crash_point()) Arm(trial.crash_point(), cluster, &struck);
     if (options.after_start) options.after_start(cluster);
@@ -136,7 +126,7 @@ TrialReport RunOnceOrTwice(const Trial& trial, const TrialOptions& options) {
   TrialReport report = RunOnce(trial, options);
   if (!trial.twice()) return report;
   TrialOptions quick = options;
-  quick.keep_history = quick.keep_timeline = quick.keep_events = false;
+  quick.runner.keep_history = quick.runner.keep_timeline = quick.runner.keep_events = false;
   const TrialReport again = RunOnce(trial, quick);
   report.set_cpu_us(report.cpu_us() + again.cpu_us());
   report.set_samples(report.samples() + again.samples());

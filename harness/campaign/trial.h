@@ -8,32 +8,21 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "harness/campaign/trial.pb.h"
 #include "harness/cluster/system.h"
+#include "harness/run/runner_options.h"
 
 namespace holdfast::campaign {
 
 struct TrialOptions {
   // The system that the trial runs on, as its cluster and speed say. REQUIRES: set; it outlives the run.
   System* system = nullptr;
-  // What changes nothing in the verdict.
-  bool keep_history = false;
-  bool keep_timeline = false;
-  bool keep_events = false;
-  bool keep_first_probes = false;
-  bool profile_time = false;  // sample how much of the time RocksDB takes
-  // For runs that go on differently from some moment. Both may be empty; see RunPlanOptions and RunnerOptions.
-  std::function<void(Cluster*)> after_start = nullptr;
-  std::function<bool()> are_steps_over = nullptr;
-  std::optional<uint64_t> last_event = {};
-  int64_t end_us = 0;
-  bool keep_state = false;
-  bool looks_always = false;
-  bool changes_a_row = false;
+  run::RunnerOptions runner = {};
+  bool profile_time = false;                            // sample how much of the time RocksDB takes
+  std::function<void(Cluster*)> after_start = nullptr;  // see RunPlanOptions
 };
 
 // Trial, FindingRecord and Settings name their system with the same four fields. This copies them.

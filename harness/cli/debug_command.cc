@@ -31,7 +31,7 @@ int GoOn(const DebugFlags& flags, const campaign::Trial& trial, const campaign::
   const absl::StatusOr<campaign::Trial> other = report::WithOtherSteps(trial, at_us, flags.steps, options);
   if (!other.ok()) return Fail(other.status());
   const auto report =
-      campaign::RunIsolated(*other, {.system = options.system, .keep_timeline = true}, options.isolated());
+      campaign::RunIsolated(*other, {.system = options.system, .runner = {.keep_timeline = true}}, options.isolated());
   if (!report.ok()) return Fail(report.status());
   const run::Result& result = report->result();
   absl::PrintF("%s%s%s\n", result.timeline(), campaign::ViolationsText(result),

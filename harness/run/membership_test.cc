@@ -49,8 +49,9 @@ Result RunWith(const std::vector<std::string>& steps, Shape shape) {
   EXPECT_TRUE(parsed.ok()) << parsed.status();
   campaign::Trial trial;
   *trial.mutable_plan() = parsed->plan;
-  const absl::StatusOr<campaign::TrialReport> report = campaign::RunIsolated(
-      trial, {.system = TestSystem(), .keep_timeline = true}, {.timeout_ms = 120'000, .should_stop = nullptr});
+  const absl::StatusOr<campaign::TrialReport> report =
+      campaign::RunIsolated(trial, {.system = TestSystem(), .runner = {.keep_timeline = true}},
+                            {.timeout_ms = 120'000, .should_stop = nullptr});
   EXPECT_TRUE(report.ok()) << report.status();
   EXPECT_EQ(report->result().verdict(), Result::PASS) << campaign::ViolationsText(report->result()) << "\n"
                                                       << report->result().timeline();

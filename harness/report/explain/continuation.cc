@@ -102,18 +102,18 @@ campaign::TrialReport RunOne(const campaign::Trial& trial, const Continuation& c
   if (continuation.way == Way::kOtherPlan) {
     campaign::Trial other = trial;
     *other.mutable_plan() = *continuation.plan;
-    return campaign::RunTrial(other, {.system = system, .keep_first_probes = true});
+    return campaign::RunTrial(other, {.system = system, .runner = {.keep_first_probes = true}});
   }
   bool has_diverged = false;
-  campaign::TrialOptions options{.system = system, .keep_first_probes = true};
+  campaign::TrialOptions options{.system = system, .runner = {.keep_first_probes = true}};
   options.after_start = [&](Cluster* cluster) {
     cluster->moments()->AfterEvent(continuation.event, [&, cluster] {
       has_diverged = true;
       Diverge(continuation.way, trial.plan(), cluster);
     });
   };
-  options.are_steps_over = [&] { return has_diverged && continuation.way == Way::kNoMoreSteps; };
-  if (EndsRun(continuation.way)) options.last_event = continuation.event;
+  options.runner.are_steps_over = [&] { return has_diverged && continuation.way == Way::kNoMoreSteps; };
+  if (EndsRun(continuation.way)) options.runner.last_event = continuation.event;
   return campaign::RunTrial(trial, options);
 }
 

@@ -85,7 +85,8 @@ StepTexts NeededSteps(const std::vector<StepEffect>& effects) {
 }  // namespace
 
 absl::StatusOr<campaign::TrialReport> RecordFailure(const campaign::Trial& trial, const campaign::Options& options) {
-  auto report = campaign::RunIsolated(trial, {.system = options.system, .keep_events = true}, options.isolated());
+  auto report =
+      campaign::RunIsolated(trial, {.system = options.system, .runner = {.keep_events = true}}, options.isolated());
   if (!report.ok()) return report.status();
   if (!campaign::IsFailure(report->result()) || report->result().violations().empty()) {
     return absl::NotFoundError(

@@ -36,8 +36,8 @@ std::string LogsText(const run::Result& result) {
 }
 
 absl::StatusOr<int64_t> PlanBegin(const campaign::Trial& trial, const campaign::Options& options) {
-  const auto report = campaign::RunIsolated(trial, {.system = options.system, .keep_events = true, .last_event = 0},
-                                            options.isolated());
+  const auto report = campaign::RunIsolated(
+      trial, {.system = options.system, .runner = {.keep_events = true, .last_event = 0}}, options.isolated());
   if (!report.ok()) return report.status();
   for (const TimelineEvent& event : report->result().events()) {
     if (event.text() == run::kPlanBegins) return event.time_us();
@@ -49,7 +49,7 @@ absl::StatusOr<int64_t> PlanBegin(const campaign::Trial& trial, const campaign::
 
 absl::StatusOr<std::string> StateAt(const campaign::Trial& trial, int64_t time_us, const campaign::Options& options) {
   const auto report = campaign::RunIsolated(
-      trial, {.system = options.system, .keep_events = true, .end_us = time_us, .keep_state = true},
+      trial, {.system = options.system, .runner = {.keep_events = true, .end_us = time_us, .keep_state = true}},
       options.isolated());
   if (!report.ok()) return report.status();
   const run::Result& result = report->result();
