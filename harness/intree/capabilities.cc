@@ -102,7 +102,7 @@ std::vector<plan::Tuning> Tunings() {
       {"tablet_call_timeout_us", of(standard.tablet_call_timeout_us), 10'000, 60'000'000},
       {"snapshot_timeout_us", of(standard.snapshot_timeout_us), 100'000, kHourUs},
       {"attempt_timeout_us", of(standard.attempt_timeout_us), 10'000, kHourUs},
-      {"split_after_bytes", of(standard.split_after_bytes), 1, uint64_t{1} << 40},
+      {"split_after_bytes", of(standard.split_after_bytes), 1, uint64_t{1} << 30},
   };
 }
 
