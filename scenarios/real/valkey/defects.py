@@ -19,6 +19,7 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from servers import CLEANUP, ErrorReply, Server, ServerOnExt4, begin_move, cluster, cluster_replica, move, owns, until
 
@@ -67,16 +68,25 @@ def half_multi(control: bool) -> Outcome:
     return across_restart(server, "GET counter")
 
 
+def large_write() -> str:
+    return f"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$100000000\r\n{'x' * 100_000_000}\r\n"
+
+
+def flush_beginning(log: Path) -> None:
+    """Flushes the log amid a large write. This stands in for the kernel's own writeback."""
+    until(lambda: log.stat().st_size > 1000)
+    with log.open("rb") as file:
+        os.fsync(file)
+
+
 def half_multi_ext4(control: bool) -> Outcome:
     """The log is flushed amid one large write, and the power goes. It tries up to ten times."""
     for _ in range(10):
         server = ServerOnExt4("auto-aof-rewrite-percentage 0")
         log = next(server.directory.glob("appendonlydir/*.incr.aof"))
-        write = f"*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$100000000\r\n{'x' * 100_000_000}\r\n"
+        write = large_write()
         server.socket.sendall((write if control else f"MULTI\r\nSET a 1\r\n{write}EXEC\r\n").encode())
-        until(lambda: log.stat().st_size > 1000)
-        with log.open("rb") as file:
-            os.fsync(file)  # This stands in for the kernel's own writeback.
+        flush_beginning(log)
         server.lose_power()
         server.start()
         if "Truncating the AOF" in server.log():
@@ -84,6 +94,29 @@ def half_multi_ext4(control: bool) -> Outcome:
             return across_restart(server, "GET counter")
         CLEANUP.close()
     raise OSError("no loss of power has torn the log")
+
+
+def torn_older_log(control: bool) -> Outcome:
+    """The power goes as soon as a rewrite has listed its new file. It is a race, so it tries up to ten times."""
+    for _ in range(10):
+        server = ServerOnExt4(f"appendfsync {'always' if control else 'everysec'}", "auto-aof-rewrite-percentage 0")
+        log = next(server.directory.glob("appendonlydir/*.incr.aof"))
+        with socket.create_connection(("127.0.0.1", server.port), 60) as writer:
+            writer.sendall(large_write().removesuffix("\r\n").encode())
+            time.sleep(1)
+            server("INCR counter")  # The server syncs this write, and then nothing for a second.
+            writer.sendall(b"\r\nBGREWRITEAOF\r\n")
+            flush_beginning(log)
+            until(lambda: "rewriting started" in server.log())
+            server.lose_power()
+        try:
+            server.start()
+        except ConnectionError:
+            if "the truncated file is not the last file" not in server.log():
+                raise
+            return "a start", "a torn file that is not the last one"
+        CLEANUP.close()
+    return "a start", "a start"
 
 
 def torn_cluster_file(control: bool) -> Outcome:
@@ -345,7 +378,7 @@ DEFECTS = {show.__name__.replace("_", "-"): show for show in (
     default_user_off, expired_field_returns, persisted_field_lost, dual_channel_fields, bitfield_overflow,
     idle_consumer, pending_deleted_entry, rewrite_after_failed_write, delivery_count, migration_swapdb, refused_psync,
     torn_cluster_file, half_multi_ext4, early_waitaof_ext4, hole_after_short_write, shutdown_after_timeout,
-    migration_msetex, migration_replica, migration_replica_crash)}
+    migration_msetex, migration_replica, migration_replica_crash, torn_older_log)}
 
 
 def main() -> int:

@@ -142,7 +142,8 @@ class ServerOnExt4(Server):
         fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
         os.close(descriptor)
         self.kill()
-        subprocess.run(["umount", self.directory], check=True)
+        # A child that rewrites the log holds the file system until it has met the error.
+        until(lambda: subprocess.call(["umount", self.directory], stderr=subprocess.DEVNULL) == 0)
         subprocess.run(["mount", "-o", "loop", self.image, self.directory], check=True)
 
 
