@@ -154,6 +154,13 @@ TEST(DiskRotTest, FlipsSingleBitsInsideFilesOfTheClassOnly) {
   EXPECT_TRUE(ChooseFlips({.path_class = PathClass::kRaftLog}, files, 1).empty());
 }
 
+TEST(DiskRotTest, TheLargestFileRotsIfThatIsAskedFor) {
+  const std::vector<FileOnDisk> files = {{Replica("/1/000009.sst"), 100}, {Replica("/1/000010.sst"), 101}};
+  const DiskRot rot = *ParseDiskRot("rot sst largest");
+  EXPECT_EQ(ToText(rot), "rot sst largest");
+  for (uint64_t salt = 0; salt < 100; ++salt) EXPECT_EQ(ChooseFlips(rot, files, salt).at(0).path, files[1].path);
+}
+
 TEST(DiskRotTest, AnUnrelatedFileDoesNotMoveTheChoice) {
   std::vector<FileOnDisk> files = {{Replica("/1/000009.sst"), 100}, {Replica("/1/000010.sst"), 50}};
   const DiskRot rot{.path_class = PathClass::kSst, .files = 2, .bits = 1};

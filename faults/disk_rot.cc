@@ -26,21 +26,26 @@ std::string ToText(const DiskRot& rot) {
   std::string text = absl::StrCat("rot ", std::string(PathClassName(rot.path_class)));
   if (rot.files != 1) absl::StrAppend(&text, " files=", rot.files);
   if (rot.bits != 1) absl::StrAppend(&text, " bits=", rot.bits);
+  if (rot.largest) absl::StrAppend(&text, " largest");
   return text;
 }
 
 absl::StatusOr<DiskRot> ParseDiskRot(std::string_view text) {
   const std::vector<std::string> words = absl::StrSplit(std::string(text), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
-  if (words.size() < 2 || words[0] != "rot") return Refuse("rot is `rot CLASS [files=N] [bits=N]`");
+  if (words.size() < 2 || words[0] != "rot") return Refuse("rot is `rot CLASS [files=N] [bits=N] [largest]`");
   DiskRot rot;
   const auto path_class = PathClassFromName(words[1]);
   if (!path_class) return Refuse("unknown class of paths \"", words[1], "\"");
   rot.path_class = *path_class;
   for (size_t i = 2; i < words.size(); ++i) {
+    if (words[i] == "largest") {
+      rot.largest = true;
+      continue;
+    }
     const std::vector<std::string> parts = absl::StrSplit(words[i], absl::MaxSplits('=', 1));
     const bool known = parts.size() == 2 && (parts[0] == "files" || parts[0] == "bits");
     if (!known || !absl::SimpleAtoi(parts[1], parts[0] == "files" ? &rot.files : &rot.bits)) {
-      return Refuse("\"", words[i], "\" is no setting; files= or bits= is wanted");
+      return Refuse("\"", words[i], "\" is no setting; files=, bits= or largest is wanted");
     }
   }
   if (absl::Status status = Validate(rot); !status.ok()) return status;
@@ -52,6 +57,7 @@ std::vector<BitFlip> ChooseFlips(const DiskRot& rot, std::vector<FileOnDisk> fil
   // Each file's lot is its own, so that the choice does not shift when an unrelated file comes or goes.
   const auto lot = [salt](const FileOnDisk& file) { return sut::Mix({salt, sut::MixString(file.path)}); };
   std::sort(files.begin(), files.end(), [&](const FileOnDisk& a, const FileOnDisk& b) {
+    if (rot.largest && a.bytes != b.bytes) return a.bytes > b.bytes;
     return lot(a) != lot(b) ? lot(a) < lot(b) : a.path < b.path;
   });
   if (files.size() > rot.files) files.resize(rot.files);

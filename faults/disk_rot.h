@@ -4,7 +4,7 @@
 // not told. It must notice when it reads the bytes and before they replace anything: it may refuse, stop or stay down,
 // but never show other content. At most a minority of each group's replicas may rot.
 //
-// Text: `rot CLASS [files=N] [bits=N]`. Pure functions: which bits flip follows from the files and the salt.
+// Text: `rot CLASS [files=N] [bits=N] [largest]`. Pure functions: which bits flip follows from the files and the salt.
 
 #ifndef FAULTS_DISK_ROT_H_
 #define FAULTS_DISK_ROT_H_
@@ -21,8 +21,9 @@ namespace holdfast::faults {
 
 struct DiskRot {
   PathClass path_class = PathClass::kAny;
-  uint32_t files = 1;  // at most so many files of the class rot
-  uint32_t bits = 1;   // in each of them
+  uint32_t files = 1;    // at most so many files of the class rot
+  uint32_t bits = 1;     // in each of them
+  bool largest = false;  // The largest files rot, instead of any.
 
   friend bool operator==(const DiskRot&, const DiskRot&) = default;
 };

@@ -49,7 +49,8 @@ const FaultKind& RotKind() {
 DiskRot DiskRotOf(const fault::Rot& rot) {
   return {.path_class = static_cast<PathClass>(rot.path_class()),
           .files = std::max(1u, rot.files()),
-          .bits = std::max(1u, rot.bits())};
+          .bits = std::max(1u, rot.bits()),
+          .largest = rot.largest()};
 }
 
 }  // namespace holdfast::faults

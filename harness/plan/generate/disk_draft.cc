@@ -259,6 +259,26 @@ bool DiskDraft::ErrorInCreate(uint64_t at_us, const fault::Target& target) {
   return true;
 }
 
+bool DiskDraft::StallCreates(uint64_t at_us, const fault::Target& target, uint64_t lasting_us) {
+  if (!draft_->swarm().has(Kind::kDiskError)) return false;
+  fault::Disk* disk = draft_->AddFault(at_us)->mutable_disk();
+  *disk->mutable_target() = target;
+  disk->set_operation(fault::Disk::APPEND);
+  disk->set_path_class(fault::SNAPSHOT_METADATA);
+  disk->set_lasting(true);
+  disk->set_heal_after_us(lasting_us);
+  return true;
+}
+
+std::optional<fault::Target> DiskDraft::RotLargest(uint64_t at_us, fault::PathClass path_class) {
+  if (!MayDamage()) return std::nullopt;
+  fault::Rot* rot = draft_->AddFault(at_us)->mutable_rot();
+  *rot->mutable_target() = draft_->Node(damaged_node_);
+  rot->set_path_class(path_class);
+  rot->set_largest(true);
+  return rot->target();
+}
+
 std::optional<fault::Target> DiskDraft::Rot(uint64_t at_us, fault::PathClass path_class) {
   // Changes of groups need every disk that is left.
   if (draft_->profile().disk_permille == 0 || !MayDamage()) return std::nullopt;

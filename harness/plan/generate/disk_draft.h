@@ -29,8 +29,12 @@ class DiskDraft {
   bool UnreadableTables(uint64_t at_us, const fault::Target& target, uint64_t lasting_us);
   // Lets the node fail to write something that a snapshot is made of.
   bool ErrorInCreate(uint64_t at_us, const fault::Target& target);
+  // Keeps the node from finishing any snapshot for so long.
+  bool StallCreates(uint64_t at_us, const fault::Target& target, uint64_t lasting_us);
   // Lets files of this class rot on the node whose disk the plan damages, and returns that node.
   std::optional<fault::Target> Rot(uint64_t at_us, fault::PathClass path_class);
+  // The same for the largest file alone. In a small one, damage mostly keeps the node from reading the others.
+  std::optional<fault::Target> RotLargest(uint64_t at_us, fault::PathClass path_class);
   // Lets the next operation of the disk fail on the node that hits the probe.
   bool DiskErrorWhen(uint64_t at_us, ProbeNames probes);
 

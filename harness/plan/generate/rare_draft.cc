@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -65,14 +66,39 @@ void DeletedRun(uint64_t at_us, Draft* draft) {
       {.at_us = at_us, .spread_us = Ms(3000), .count = 5, .on_tablet = true, .tablet = tablet, .scans_only = true});
 }
 
-// The first restart moves the entries into table files of the log. The second one has to apply them all again.
+// Long values make up most of the log, so that the bit flips in one of them. The first restart moves the entries into a
+// table file of the log. The second one has to apply them all again.
 void RottenLog(uint64_t at_us, Draft* draft) {
+  const uint64_t rot_us = at_us + Ms(1200);
+  const auto rotten = draft->faults().can_crash() ? draft->disks().RotLargest(rot_us, fault::RAFT_LOG) : std::nullopt;
+  if (!rotten) return DeletedRun(at_us, draft);
   draft->options()->set_flush_after_entries(100'000);
-  WriteTo(draft->AnyTablet(), at_us, Ms(500), draft->Between(15, 30), draft);
-  if (draft->Chance(500)) draft->faults().CrashAll(at_us + Ms(600), {Ms(50), Ms(300)});
-  const auto rotten = draft->disks().Rot(at_us + Ms(1000), fault::RAFT_LOG);
-  if (rotten) draft->faults().Crash(at_us + Ms(1100), *rotten, {Ms(50), Ms(400)});
-  draft->Inspect(at_us + Ms(2500));
+  for (uint64_t i = 0; i < 20; ++i) {
+    ClientOperation* operation = draft->Add(at_us + Ms(20 * i))->mutable_client();
+    operation->set_table(draft->AnyTablet().table);
+    Mutation* put = operation->mutable_write()->add_mutations();
+    put->set_kind(Mutation::PUT);
+    put->set_key(absl::StrCat("long", i));
+    put->set_value(std::string(draft->Between(1000, 3000), static_cast<char>('a' + i)));
+  }
+  if (draft->Chance(700)) draft->faults().Crash(at_us + Ms(600), *rotten, {Ms(50), Ms(300)});
+  draft->faults().Crash(rot_us + Ms(50), *rotten, {Ms(50), Ms(400)});
+  draft->Inspect(rot_us + Ms(1500));
+}
+
+// Two snapshots fail after their cuts. The next one must then go back to the one before them.
+void GapInHistory(uint64_t at_us, Draft* draft) {
+  const TabletRef tablet = draft->AnyTablet();
+  if (!draft->disks().StallCreates(at_us + Ms(950), draft->Leader(tablet), Ms(1900))) return ManyRestores(at_us, draft);
+  draft->options()->set_snapshot_timeout_us(Ms(700));
+  CreatedSnapshot last;
+  for (const uint64_t later_ms : {0, 1000, 1900, 3200}) {
+    last = draft->snapshots().CreateWithHistory(at_us + Ms(later_ms));
+    draft->snapshots().List(last.at_us + Ms(500));
+  }
+  WriteTo(tablet, at_us + Ms(500), Ms(2700), 15, draft);
+  draft->snapshots().RestoreEarlier(last.at_us + Ms(700), last.number, draft->BetweenMs(2250, 2600));
+  draft->clients().Observe(last.at_us + Ms(1500), last);
 }
 
 // Every request of the plan, also to the catalogue, stands in its log several times.
@@ -97,7 +123,8 @@ void TwoImports(uint64_t at_us, Draft* draft) {
   }
 }
 
-// The follower comes back after each crash and needs the install again, which the next crash meets elsewhere.
+// The follower comes back after each crash and needs an install again, which the next crash meets a few changes of the
+// disk later. A synced write makes more changes than that, so a crash falls between any two of them.
 void BrokenInstalls(uint64_t at_us, Draft* draft) {
   if (!draft->faults().can_crash() || !draft->swarm().has(Kind::kTrigger)) return DeletedRun(at_us, draft);
   draft->options()->set_log_retention_entries(1);
@@ -107,22 +134,31 @@ void BrokenInstalls(uint64_t at_us, Draft* draft) {
   draft->faults().TakeAway(at_us + Ms(500), draft->Follower(tablet), {Ms(2500), Ms(2500)});
   draft->snapshots().Drop(at_us + Ms(700), outdated.number);
   draft->snapshots().CreateOfAll(at_us + Ms(900));
-  WriteTo(tablet, at_us + Ms(600), Ms(5000), 40, draft);
-  for (uint64_t i = 0; i < 3; ++i) {
-    Step* step = draft->AddWhen(at_us + Ms(2900 + 400 * i), {"tablet.install.staged", "tablet.install.committed"});
+  constexpr uint64_t kLastingUs = Ms(10'000);
+  WriteTo(tablet, at_us + Ms(600), kLastingUs, 100, draft);
+  const auto crash_at = [&](std::string_view probe, uint64_t nth, uint64_t changes_later) {
+    Step* step = draft->AddWhen(at_us + Ms(2900), {probe});
     step->mutable_when()->clear_target();
-    step->mutable_when()->clear_nth();
-    step->mutable_when()->set_changes_later(static_cast<uint32_t>(draft->Between(1, 45)));
+    step->mutable_when()->set_nth(static_cast<uint32_t>(nth));
+    step->mutable_when()->set_changes_later(static_cast<uint32_t>(changes_later));
+    step->mutable_when()->set_deadline_us(kLastingUs);
     fault::Crash* crash = step->mutable_fault()->mutable_crash();
     if (draft->Chance(500)) crash->set_kind(fault::Crash::POWER_LOSS);
-    crash->set_restart_after_us(draft->BetweenMs(300, 900));
-  }
+    crash->set_restart_after_us(draft->BetweenMs(200, 400));
+    return crash;
+  };
+  // Only the first install has directories of snapshots to move. The node then stays away until it needs another one.
+  crash_at("tablet.install.committed", 1, draft->Between(1, 8))->set_restart_after_us(Ms(2000));
+  // A hit serves only one crash, so these strike one after the other, from the second install on.
+  const uint64_t first = draft->Between(1, 3);
+  for (uint64_t i = 0; i < 12; ++i) crash_at("tablet.install.staged", 2, first + 3 * i);
 }
 
 }  // namespace
 
 void AddRareSituation(Draft* draft) {
-  constexpr std::array kSituations = {ManyRestores, DeletedRun, RottenLog, HastyClients, TwoImports, BrokenInstalls};
+  constexpr std::array kSituations = {ManyRestores, DeletedRun, RottenLog,     GapInHistory,
+                                      HastyClients, TwoImports, BrokenInstalls};
   const uint64_t at_us = draft->Between(0, draft->duration_us() / 2);
   kSituations[draft->random()->NextBelow(kSituations.size())](at_us, draft);
 }

@@ -8,7 +8,7 @@
 
 namespace holdfast::plan {
 
-CreatedSnapshot SnapshotDraft::CreateOf(uint64_t at_us, std::vector<uint32_t> tables,
+CreatedSnapshot SnapshotDraft::CreateOf(uint64_t at_us, std::vector<uint32_t> tables, bool keeps_history,
                                         const std::vector<uint32_t>& clients) {
   CreatedSnapshot snapshot{.number = static_cast<uint32_t>(++draft_->mutable_counts()->snapshots),
                            .at_us = at_us,
@@ -16,36 +16,42 @@ CreatedSnapshot SnapshotDraft::CreateOf(uint64_t at_us, std::vector<uint32_t> ta
   SnapshotOperation* operation = draft_->Add(at_us)->mutable_snapshot();
   operation->set_client(draft_->clients().ClientOf(clients));
   operation->mutable_create()->set_snapshot(snapshot.number);
-  if (draft_->keeps_history()) operation->mutable_create()->set_keeps_history(true);
+  operation->mutable_create()->set_keeps_history(keeps_history);
   for (const uint32_t table : snapshot.tables) operation->mutable_create()->add_tables(table);
   snapshots_.push_back(snapshot);
   return snapshot;
 }
 
+std::vector<uint32_t> SnapshotDraft::AllTables() const {
+  std::vector<uint32_t> tables(draft_->shape().tables());
+  std::iota(tables.begin(), tables.end(), 0);
+  return tables;
+}
+
 CreatedSnapshot SnapshotDraft::Create(uint64_t at_us, const std::vector<uint32_t>& clients) {
   std::vector<uint32_t> tables = {draft_->AnyTablet().table};
-  if (draft_->shape().tables() == 1 || !draft_->Chance(400)) {
-    tables.resize(draft_->shape().tables());
-    std::iota(tables.begin(), tables.end(), 0);
-  }
-  return CreateOf(at_us, std::move(tables), clients);
+  if (draft_->shape().tables() == 1 || !draft_->Chance(400)) tables = AllTables();
+  return CreateOf(at_us, std::move(tables), draft_->keeps_history(), clients);
 }
 
 CreatedSnapshot SnapshotDraft::CreateOfAll(uint64_t at_us) {
-  std::vector<uint32_t> tables(draft_->shape().tables());
-  std::iota(tables.begin(), tables.end(), 0);
-  return CreateOf(at_us, std::move(tables));
+  return CreateOf(at_us, AllTables(), draft_->keeps_history());
+}
+
+CreatedSnapshot SnapshotDraft::CreateWithHistory(uint64_t at_us) {
+  return CreateOf(at_us, AllTables(), /*keeps_history=*/true);
 }
 
 void SnapshotDraft::Restore(uint64_t at_us, uint32_t snapshot) {
+  RestoreEarlier(at_us, snapshot, draft_->keeps_history() ? DrawBackUs(snapshot, draft_->counts().restores + 1) : 0);
+}
+
+void SnapshotDraft::RestoreEarlier(uint64_t at_us, uint32_t snapshot, uint64_t back_us) {
   SnapshotOperation* operation = draft_->Add(at_us)->mutable_snapshot();
   operation->set_client(draft_->clients().ClientOf({}));
   operation->mutable_restore()->set_snapshot(snapshot);
   operation->mutable_restore()->set_restoration(static_cast<uint32_t>(++draft_->mutable_counts()->restores));
-  if (draft_->keeps_history()) {
-    const uint64_t back_us = DrawBackUs(snapshot, operation->restore().restoration());
-    if (back_us != 0) operation->mutable_restore()->set_back_us(back_us);
-  }
+  operation->mutable_restore()->set_back_us(back_us);
   if (draft_->profile().truncated_permille > 0 && draft_->Chance(draft_->profile().truncated_permille)) {
     operation->mutable_restore()->set_truncated_permille(static_cast<uint32_t>(draft_->Between(1, 999)));
   }

@@ -26,8 +26,12 @@ class SnapshotDraft {
   // Creates a snapshot of some tables, or of all. `clients` as in Burst, also below.
   CreatedSnapshot Create(uint64_t at_us, const std::vector<uint32_t>& clients = {});
   CreatedSnapshot CreateOfAll(uint64_t at_us);
+  // Creates a snapshot of all tables that keeps history, also if the others of the plan don't.
+  CreatedSnapshot CreateWithHistory(uint64_t at_us);
   // REQUIRES: at_us is not before the create.
   void Restore(uint64_t at_us, uint32_t snapshot);
+  // Restores the rows as they were so long before the snapshot was asked for, or its own rows if that is 0.
+  void RestoreEarlier(uint64_t at_us, uint32_t snapshot, uint64_t back_us);
   void Drop(uint64_t at_us, uint32_t snapshot, const std::vector<uint32_t>& clients = {});
   // Adds a step that deletes the snapshot as soon as one of the probes is hit.
   void DropWhen(uint64_t at_us, ProbeNames probes, uint32_t snapshot);
@@ -36,7 +40,9 @@ class SnapshotDraft {
   const std::vector<CreatedSnapshot>& all() const { return snapshots_; }
 
  private:
-  CreatedSnapshot CreateOf(uint64_t at_us, std::vector<uint32_t> tables, const std::vector<uint32_t>& clients = {});
+  CreatedSnapshot CreateOf(uint64_t at_us, std::vector<uint32_t> tables, bool keeps_history,
+                           const std::vector<uint32_t>& clients = {});
+  std::vector<uint32_t> AllTables() const;
   // Returns how far a restore of the snapshot goes back: to a moment after the snapshot before it, as a rule. 0: not at
   // all.
   uint64_t DrawBackUs(uint32_t snapshot, uint64_t restoration) const;
