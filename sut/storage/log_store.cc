@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "rocksdb/db.h"
-#include "rocksdb/listener.h"
 #include "rocksdb/write_batch.h"
 #include "sut/base/check.h"
 #include "sut/storage/directory.h"
@@ -88,34 +87,25 @@ absl::Status FinishGroup(GroupRecords group, std::vector<LogStore::RecoveredRepl
   return absl::OkStatus();
 }
 
-// Takes note of the tables that recovery makes: the MANIFEST that was found did not list them.
-class RecoveryTables : public rocksdb::EventListener {
- public:
-  void OnTableFileCreated(const rocksdb::TableFileCreationInfo& info) override {
-    if (info.reason == rocksdb::TableFileCreationReason::kRecovery) paths_.push_back(info.file_path);
-  }
-  bool Made(const rocksdb::LiveFileMetaData& file) const {
-    return std::any_of(paths_.begin(), paths_.end(),
-                       [&file](const std::string& path) { return path.ends_with("/" + file.relative_filename); });
-  }
-
- private:
-  std::vector<std::string> paths_;
-};
-
-// Returns the number of the newest table file that `counts` accepts, or 0 if there is none.
-template <typename Counts>
-uint64_t NewestTable(rocksdb::DB& db, const Counts& counts) {
+std::vector<rocksdb::LiveFileMetaData> ListedTables(rocksdb::DB& db) {
   std::vector<rocksdb::LiveFileMetaData> files;
   db.GetLiveFilesMetaData(&files);
+  return files;
+}
+
+// Returns the number of the newest table file, or 0 if there is none.
+uint64_t NewestTable(rocksdb::DB& db) {
   uint64_t newest = 0;
-  for (const rocksdb::LiveFileMetaData& file : files) {
-    if (counts(file)) newest = std::max(newest, file.file_number);
-  }
+  for (const rocksdb::LiveFileMetaData& file : ListedTables(db)) newest = std::max(newest, file.file_number);
   return newest;
 }
-uint64_t NewestTable(rocksdb::DB& db) {
-  return NewestTable(db, [](const auto&) { return true; });
+
+// Returns whether the MANIFEST lists that table, or a later merge, which has its content. Any other newer table proves
+// nothing: each start makes one of the write-ahead log, also a start that has refused the store.
+bool HasTable(rocksdb::DB& db, uint64_t number) {
+  return std::ranges::any_of(ListedTables(db), [number](const rocksdb::LiveFileMetaData& file) {
+    return file.file_number == number || (file.level == kBottomLevel && file.file_number > number);
+  });
 }
 
 }  // namespace
@@ -131,17 +121,13 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::Open(const StorageSeam& seam
   absl::StatusOr<std::unique_ptr<SyncedMark>> mark = SyncedMark::Open(seam, path + kMarkFile);
   if (!mark.ok()) return mark.status();
   const uint64_t synced = (*mark)->sequence();
-  const auto recovered = std::make_shared<RecoveryTables>();
-  rocksdb::Options options = LogStoreOptions(seam);
-  options.listeners.push_back(recovered);
-  absl::StatusOr<OpenedStore> opened = OpenStore(options, path);
+  absl::StatusOr<OpenedStore> opened = OpenStore(LogStoreOptions(seam), path);
   if (!opened.ok()) return opened.status();
   std::unique_ptr<LogStore> store(new LogStore(seam, *std::move(opened), *std::move(mark)));
   if (const uint64_t found = store->db_->GetLatestSequenceNumber(); found < synced) {
     return absl::DataLossError(absl::StrCat("the Raft log ends at record ", found, ", and was synced up to ", synced));
   }
-  const uint64_t listed = NewestTable(*store->db_, [&](const auto& file) { return !recovered->Made(file); });
-  if (const uint64_t known = store->mark_->newest_table(); listed < known) {
+  if (const uint64_t known = store->mark_->newest_table(); known != 0 && !HasTable(*store->db_, known)) {
     return absl::DataLossError(absl::StrCat("the Raft log's MANIFEST does not list table ", known));
   }
   if (absl::Status noted = store->mark_->NoteTable(NewestTable(*store->db_)); !noted.ok()) return noted;
