@@ -36,6 +36,19 @@ void AddSplit(Draft* draft) {
   draft->Inspect(at_us + draft->BetweenMs(0, 1000));
 }
 
+// The export has the rows of both children in one directory.
+void AddImportAcrossSplit(Draft* draft) {
+  const CreatedSnapshot snapshot = draft->snapshots().CreateOfAll(draft->Between(0, draft->duration_us() / 3));
+  const Exported exported = draft->tables().Export(snapshot.at_us + Ms(700), snapshot);
+  const TabletRef tablet = draft->AnyTablet();
+  Split* split = draft->Add(snapshot.at_us + Ms(800))->mutable_split();
+  split->set_table(tablet.table);
+  split->set_tablet(tablet.tablet);
+  const CreatedSnapshot imported = draft->tables().Import(snapshot.at_us + Ms(3000), exported, /*shift=*/0);
+  draft->snapshots().Restore(imported.at_us + Ms(800), imported.number);
+  draft->clients().Observe(imported.at_us + Ms(1500), imported);
+}
+
 }  // namespace
 
 void MakeSplittable(sut::Prng* random, Shape* shape) {
@@ -48,6 +61,7 @@ void MakeSplittable(sut::Prng* random, Shape* shape) {
 void AddSplits(Draft* draft) {
   if (draft->Chance(200)) draft->options()->set_split_after_bytes(draft->Between(30, 300));
   for (uint64_t n = draft->Between(1, draft->shape().tablets_per_table()); n > 0; --n) AddSplit(draft);
+  if (draft->SideDraw(0x61637273) % 1000 < 200 && draft->counts().group_changes == 0) AddImportAcrossSplit(draft);
 }
 
 }  // namespace holdfast::plan
