@@ -42,7 +42,10 @@ struct NameChange {
     std::string name;
     Node node;
 
-    bool adds() const { return node != Node(); }
+    bool adds() const {
+      static const Node kNothing = Node();  // With sanitizers, GCC 12 takes a temporary variant for uninitialised.
+      return node != kNothing;
+    }
   };
   std::vector<Entry> entries;          // of a rename: its source, then its target
   std::shared_ptr<Directory> emptied;  // the directory that this change removes
