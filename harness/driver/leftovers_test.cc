@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <string>
 #include <thread>
 
@@ -31,9 +32,10 @@ size_t ProcessesOf(const std::string& directory) {
   size_t count = 0;
   for (const fs::directory_entry& entry : fs::directory_iterator("/proc")) {
     for (const char* name : {"environ", "cmdline"}) {
-      std::ifstream file(entry.path() / name);
-      const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-      if (text.find(directory) == std::string::npos) continue;
+      // Reading fails if the process ends meanwhile. A stream's iterator would throw then.
+      std::ostringstream text;
+      text << std::ifstream(entry.path() / name).rdbuf();
+      if (text.view().find(directory) == std::string::npos) continue;
       ++count;
       break;
     }

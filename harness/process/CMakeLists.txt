@@ -26,15 +26,17 @@ holdfast_library(holdfast_process
 # Some of them start real servers, which takes several seconds each on a machine that is busy.
 set(cluster_tests NodeFaultsTest.*:ProcessClusterTest.*)
 holdfast_test(holdfast_process_test
-  SRCS fault_link_test.cc files_test.cc node_faults_test.cc orphan_test.cc peer_faults_test.cc process_cluster_test.cc
-       status_test.cc
+  SRCS fault_link_test.cc files_test.cc node_faults_test.cc peer_faults_test.cc process_cluster_test.cc status_test.cc
   DEPS holdfast_process sut_test_peer
-  PARTS holdfast_process_test=${cluster_tests} holdfast_orphan_test=OrphanTest.*
-        holdfast_process_parts_test=-${cluster_tests}:OrphanTest.*
+  PARTS holdfast_process_test=${cluster_tests} holdfast_process_parts_test=-${cluster_tests}
   LABELS server TIMEOUT 900)
-target_compile_definitions(holdfast_process_test PRIVATE HOLDFAST_SERVER_BINARY="$<TARGET_FILE:holdfast-sut-server>"
-                                                         HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>")
-add_dependencies(holdfast_process_test holdfast-sut-server holdfast-disk)
+# This test forks, so it can't share its program with one that has used gRPC.
+holdfast_test(holdfast_orphan_test SRCS orphan_test.cc DEPS holdfast_process LABELS server TIMEOUT 900)
+foreach(test holdfast_process_test holdfast_orphan_test)
+  target_compile_definitions(${test} PRIVATE HOLDFAST_SERVER_BINARY="$<TARGET_FILE:holdfast-sut-server>"
+                                             HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>")
+  add_dependencies(${test} holdfast-sut-server holdfast-disk)
+endforeach()
 
 function(holdfast_disk_test name)
   holdfast_test(${name} SRCS mounted_disk_test.cc DEPS holdfast_mounted_disk sut_base ${ARGN})

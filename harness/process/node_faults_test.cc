@@ -81,6 +81,11 @@ class NodeFaultsTest : public ProcessTest {
     const auto status = cluster_->AskNow(node);
     return status ? status->clock_us() : 0;
   }
+  // How far the clock of one node is ahead of that of another, at least: time passes between the two readings.
+  int64_t LeastLeadUs(uint32_t node, uint32_t other) {
+    const int64_t first_us = ClockUs(node);
+    return first_us - ClockUs(other);
+  }
 };
 
 TEST_F(NodeFaultsTest, AFailedLogSyncStopsTheNodeWhichComesBackWhole) {
@@ -211,9 +216,9 @@ TEST_F(NodeFaultsTest, ADisturbedClockJumpsAndDriftsAndIsCorrected) {
   ASSERT_TRUE(cluster_->Restart(1).ok());
   ASSERT_TRUE(AwaitQuiet());
   EXPECT_LT(ClockUs(1), true_us + kHourUs) << "a new life knows no earlier reading";
-  const int64_t before_us = ClockUs(1) - ClockUs(2);
+  const int64_t greatest_lead_us = -LeastLeadUs(2, 1);
   ASSERT_TRUE(cluster_->clocks()->DisturbClock(1, {.drift_permille = 1000}).ok());
-  EXPECT_TRUE(Await([&] { return ClockUs(1) - ClockUs(2) > before_us + 500'000; }));
+  EXPECT_TRUE(Await([&] { return LeastLeadUs(1, 2) > greatest_lead_us + 500'000; }));
   ASSERT_TRUE(cluster_->clocks()->DisturbClock(1, {}).ok());
   EXPECT_EQ(Put("b", "2"), sut::Outcome::kOk);
   EXPECT_TRUE(AwaitQuiet());

@@ -16,6 +16,7 @@
 #include <fstream>
 #include <iterator>
 #include <set>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -35,9 +36,10 @@ std::vector<pid_t> ServersWith(const std::string& directory) {
   for (const auto& entry : fs::directory_iterator("/proc")) {
     pid_t pid = 0;
     if (!absl::SimpleAtoi(entry.path().filename().string(), &pid)) continue;
-    std::ifstream file(entry.path() / "cmdline");
-    std::string command((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-    if (command.find(directory) != std::string::npos) pids.push_back(pid);
+    // Reading fails if the process ends meanwhile. A stream's iterator would throw then.
+    std::ostringstream command;
+    command << std::ifstream(entry.path() / "cmdline").rdbuf();
+    if (command.view().find(directory) != std::string::npos) pids.push_back(pid);
   }
   return pids;
 }
@@ -132,8 +134,10 @@ class OrphanTest : public ::testing::Test {
 void ExpectNothingLeft(const std::string& directory, const std::set<uint16_t>& ports) {
   const auto give_up = std::chrono::steady_clock::now() + kPatience;
   const auto wait_until = [&](const auto& done) {
-    while (!done() && std::chrono::steady_clock::now() < give_up) std::this_thread::yield();
-    return done();
+    for (; !done(); std::this_thread::yield()) {
+      if (std::chrono::steady_clock::now() >= give_up) return false;
+    }
+    return true;
   };
   EXPECT_TRUE(wait_until([&] { return ServersWith(directory).empty(); }));
   std::ifstream mounts("/proc/self/mounts");

@@ -61,9 +61,13 @@ class ProcessTest : public ::testing::Test {
     const absl::Status started = cluster_->Start();
     ASSERT_TRUE(started.ok()) << started;
   }
+  // Returns whether the condition held at some moment. It is not asked again then: what real servers show can change
+  // from one look to the next.
   bool Await(const std::function<bool()>& condition) {
-    cluster_->RunUntil(cluster_->NowUs() + kSpeed * kPatienceUs, condition);
-    return condition();
+    bool has_held = false;
+    const auto look = [&] { return has_held = has_held || condition(); };
+    cluster_->RunUntil(cluster_->NowUs() + kSpeed * kPatienceUs, look);
+    return look();
   }
   bool AwaitQuiet() {
     return Await([this] { return cluster_->IsQuiet(); });
