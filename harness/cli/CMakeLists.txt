@@ -25,7 +25,8 @@ if(HOLDFAST_TCMALLOC)
   # A run allocates all the time, RocksDB most of all: a fifth of its time is saved.
   target_link_libraries(holdfast PRIVATE -Wl,--no-as-needed ${HOLDFAST_TCMALLOC} -Wl,--as-needed)
 endif()
-holdfast_test(holdfast_cli_test SRCS command_test.cc DEPS holdfast_cli)
+holdfast_test(holdfast_cli_test SRCS campaign_command_test.cc command_test.cc finding_command_test.cc
+              DEPS holdfast_cli ${HOLDFAST_RE2})
 target_compile_definitions(holdfast_cli_test PRIVATE HOLDFAST_BINARY="$<TARGET_FILE:holdfast>")
 add_dependencies(holdfast_cli_test holdfast holdfast-programs)
 
