@@ -75,7 +75,7 @@ TEST(InventoryOfGenerations, AMissingLiveGenerationIsNamedBeforeTheOneThatIsLeft
   inspection.replicas.emplace_back().strays = {"generations/9"};
   inspection.replicas.back().missing_generation = 10;
   Inventory inventory(1);
-  inventory.Check(inspection, {});
+  inventory.OnInspection(inspection, {}, {});
   ASSERT_EQ(inventory.violations().size(), 1U);
   EXPECT_THAT(inventory.violations().front().summary, testing::StartsWith("the live generation 10 of "));
 }

@@ -86,7 +86,7 @@ Opinion ConsumerJudge::OnEnd(const RunRecord& record) {
 
 void ConsumerJudge::Violate(Consumer* consumer, const std::string& what, std::vector<std::string> evidence) {
   if (std::exchange(consumer->is_wrong, true)) return;
-  violations_.push_back({name(), "I1", absl::StrCat("the consumer ", consumer->name, " ", what), std::move(evidence)});
+  log_.Add({name(), "I1", absl::StrCat("the consumer ", consumer->name, " ", what), std::move(evidence)});
 }
 
 }  // namespace holdfast::check

@@ -21,12 +21,10 @@ namespace holdfast::check {
 
 class ConsumerJudge final : public Judge {
  public:
-  std::string name() const override { return "consumers"; }
+  ConsumerJudge() : Judge("consumers") {}
   void OnConsumer(const ConsumerSeen& seen) override;
   void OnContent(const ContentSeen& seen) override;
   Opinion OnEnd(const RunRecord& record) override;
-
-  uint64_t comparisons() const override { return comparisons_; }
 
  private:
   using Place = std::pair<uint32_t, int64_t>;  // term and index
@@ -45,7 +43,6 @@ class ConsumerJudge final : public Judge {
 
   std::map<uint32_t, Consumer> consumers_;
   std::map<uint32_t, std::map<uint32_t, std::set<int64_t>>> confirmed_at_;  // by snapshot and consumer
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

@@ -36,19 +36,19 @@ void ContentsJudge::OnContent(const ContentSeen& seen) {
 
 void ContentsJudge::OnRestored(uint32_t snapshot, const std::vector<Thing>& things) {
   ++inputs_;
+  ++comparisons_;
   std::set<Name> present;
   for (const Thing& thing : things) present.emplace(thing.kind, thing.name);
   for (const Name& name : content_[snapshot]) {
     if (present.contains(name)) continue;
     const std::string present_text = absl::StrJoin(
         present, ", ", [](std::string* out, const Name& it) { absl::StrAppend(out, it.first, " ", it.second); });
-    violations_.push_back(
-        {this->name(),
-         "I2",
-         absl::StrCat("the ", name.first, " ", name.second, " is missing after a restore of snapshot ", snapshot),
-         {"it existed when the snapshot was asked for, and nobody removed it before the snapshot was complete",
-          present.empty() ? "nothing of the kind exists after the restore"
-                          : absl::StrCat("after the restore there are: ", present_text)}});
+    log_.Add({this->name(),
+              "I2",
+              absl::StrCat("the ", name.first, " ", name.second, " is missing after a restore of snapshot ", snapshot),
+              {"it existed when the snapshot was asked for, and nobody removed it before the snapshot was complete",
+               present.empty() ? "nothing of the kind exists after the restore"
+                               : absl::StrCat("after the restore there are: ", present_text)}});
     break;
   }
   exists_ = std::move(present);

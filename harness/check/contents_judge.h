@@ -19,10 +19,8 @@ namespace holdfast::check {
 
 class ContentsJudge final : public Judge {
  public:
-  std::string name() const override { return "contents"; }
+  ContentsJudge() : Judge("contents") {}
   void OnContent(const ContentSeen& seen) override;
-
-  uint64_t comparisons() const override { return inputs_; }
 
  private:
   using Name = std::pair<std::string, std::string>;  // kind and name

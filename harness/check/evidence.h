@@ -28,6 +28,12 @@ class ViolationLog {
   bool Wants(const std::string& key) const { return violations_.size() < kViolationsMax && !keys_.contains(key); }
   void Add(const std::string& key, std::string invariant, std::string summary, std::vector<std::string> evidence,
            std::string_view symptom = {});
+  // These two keep what they get in any case. They are for judges that find each fault only once.
+  void Add(Violation violation) { violations_.push_back(std::move(violation)); }
+  void AddAll(const std::vector<Violation>& found) {
+    violations_.insert(violations_.end(), found.begin(), found.end());
+  }
+  const std::string& checker() const { return checker_; }
   const std::vector<Violation>& violations() const { return violations_; }
 
  private:

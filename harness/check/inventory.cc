@@ -14,9 +14,9 @@ constexpr size_t kStraysShown = 8;
 
 }  // namespace
 
-void Inventory::Check(const Inspection& inspection, const CatalogueWindows& windows) {
+void Inventory::OnInspection(const Inspection& inspection, const InspectionDigest&, const CatalogueWindows& windows) {
   if (!inspection.quiet) return;
-  ++quiet_inspections_;
+  ++inputs_;
   CheckDropped(inspection, windows);
   for (const ReplicaInspection& replica : inspection.replicas) {
     if (replica.damaged) continue;  // it may be held up in the middle of something, for ever

@@ -14,17 +14,16 @@
 #include "harness/check/catalogue.h"
 #include "harness/check/evidence.h"
 #include "harness/check/inspection.h"
+#include "harness/check/judge.h"
 
 namespace holdfast::check {
 
-class Inventory {
+class Inventory final : public Judge {
  public:
-  explicit Inventory(uint32_t tablets_per_table) : tablets_per_table_(tablets_per_table), log_("inventory") {}
+  explicit Inventory(uint32_t tablets_per_table) : Judge("inventory"), tablets_per_table_(tablets_per_table) {}
 
-  // `windows`: what clients had seen of the catalogue when the inspection was made.
-  void Check(const Inspection& inspection, const CatalogueWindows& windows);
-  const std::vector<Violation>& violations() const { return log_.violations(); }
-  uint64_t quiet_inspections() const { return quiet_inspections_; }
+  void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                    const CatalogueWindows& windows) override;
 
  private:
   void CheckDropped(const Inspection& inspection, const CatalogueWindows& windows);
@@ -32,8 +31,6 @@ class Inventory {
                      const CatalogueWindows& windows);
 
   const uint32_t tablets_per_table_;
-  ViolationLog log_;
-  uint64_t quiet_inspections_ = 0;
 };
 
 }  // namespace holdfast::check

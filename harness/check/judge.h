@@ -20,6 +20,7 @@
 #include "harness/check/catalogue.h"
 #include "harness/check/catalogue_history.h"
 #include "harness/check/ending.h"
+#include "harness/check/evidence.h"
 #include "harness/check/fingerprint.h"
 #include "harness/check/inspection.h"
 #include "harness/check/linearize/verdict.h"
@@ -125,18 +126,17 @@ struct Opinion {
 
 class Judge {
  public:
+  explicit Judge(std::string name) : log_(std::move(name)) {}
   virtual ~Judge() = default;
-  virtual std::string name() const = 0;
+  const std::string& name() const { return log_.checker(); }
 
   // --- Inputs.
-  // Returns a violation if this reply shows one by itself.
-  virtual std::optional<Violation> OnReply(const ReplySeen& /*reply*/) { return std::nullopt; }
+  virtual void OnReply(const ReplySeen& /*reply*/) {}
   virtual void OnRecovered(const ReplicaName& /*replica*/, LogPosition /*applied*/) {}
   virtual void OnBegun(const ReplicaName& /*replica*/, const LedgerEntry& /*entry*/) {}
   virtual void OnApplied(const ReplicaName& /*replica*/, const LedgerEntry& /*entry*/) {}
   virtual void OnInstalled(const ReplicaName& /*replica*/, LogPosition /*applied*/) {}
-  // Returns a violation if the entry shows one by itself.
-  virtual std::optional<Violation> OnCatalogueEntry(const CatalogueEntry& /*entry*/) { return std::nullopt; }
+  virtual void OnCatalogueEntry(const CatalogueEntry& /*entry*/) {}
   virtual void OnWatch(const WatchSeen& /*seen*/) {}
   virtual void OnOldRead(const OldRead& /*read*/) {}
   virtual void OnContent(const ContentSeen& /*seen*/) {}
@@ -144,31 +144,27 @@ class Judge {
   // `seen`: what clients had seen of the catalogue by then.
   virtual void OnInspection(const Inspection& /*inspection*/, const InspectionDigest& /*digest*/,
                             const CatalogueWindows& /*seen*/) {}
-  // The time to recover after faults is over, or everything has ended before. Returns what that shows by itself.
-  virtual std::vector<Violation> OnRecovery(const LivenessInput& /*input*/) { return {}; }
+  // The time to recover after faults is over, or everything has ended before.
+  virtual void OnRecovery(const LivenessInput& /*input*/) {}
   // No reply, apply or inspection follows.
   virtual void OnLastInput() {}
   virtual Opinion OnEnd(const RunRecord& /*record*/) { return {}; }
 
   // --- What came of it.
   // Everything found so far.
-  virtual std::vector<Violation> violations() const { return violations_; }
+  const std::vector<Violation>& violations() const { return log_.violations(); }
   // Returns how many of its inputs the judge has got. If there were none at the end of the run, the judge was silent.
-  virtual uint64_t inputs() const { return inputs_; }
+  uint64_t inputs() const { return inputs_; }
   // Returns how many states of replicas it has compared with another one or with a model, and how many values that
   // clients read. If no judge has compared any, the run has shown nothing: it is vacuous.
-  virtual uint64_t comparisons() const { return 0; }
-  virtual uint64_t reads_checked() const { return 0; }
+  uint64_t comparisons() const { return comparisons_; }
+  uint64_t reads_checked() const { return reads_checked_; }
 
  protected:
-  // Enters a violation that an input shows by itself.
-  std::optional<Violation> Add(std::optional<Violation> violation) {
-    if (violation) violations_.push_back(*violation);
-    return violation;
-  }
-
-  std::vector<Violation> violations_;
+  ViolationLog log_;
   uint64_t inputs_ = 0;
+  uint64_t comparisons_ = 0;
+  uint64_t reads_checked_ = 0;
 };
 
 }  // namespace holdfast::check

@@ -49,26 +49,24 @@ class JudgePanel {
     int64_t search_work_max = 20'000'000;  // configurations that the search for an order may visit
   };
   explicit JudgePanel(const Options& options);
-  ~JudgePanel();
 
-  // --- Inputs, as in judge.h.
-  // Returns what this reply shows by itself.
-  std::vector<Violation> OnReply(const ReplySeen& reply);
-  void OnRecovered(const ReplicaName& replica, LogPosition applied);
-  void OnBegun(const ReplicaName& replica, const LedgerEntry& entry);
-  void OnApplied(const ReplicaName& replica, const LedgerEntry& entry);
-  void OnInstalled(const ReplicaName& replica, LogPosition applied);
-  // Returns what this entry shows by itself.
-  std::vector<Violation> OnCatalogueEntry(const CatalogueEntry& entry);
-  void OnWatch(const WatchSeen& seen);
-  void OnOldRead(const OldRead& read);
-  void OnContent(const ContentSeen& seen);
-  void OnConsumer(const ConsumerSeen& seen);
+  // --- Inputs, as in judge.h. Those with a result return what the input shows by itself.
+  std::vector<Violation> OnReply(const ReplySeen& reply) { return Tell(&Judge::OnReply, reply); }
+  void OnRecovered(const ReplicaName& replica, LogPosition applied) { Tell(&Judge::OnRecovered, replica, applied); }
+  void OnBegun(const ReplicaName& replica, const LedgerEntry& entry) { Tell(&Judge::OnBegun, replica, entry); }
+  void OnApplied(const ReplicaName& replica, const LedgerEntry& entry) { Tell(&Judge::OnApplied, replica, entry); }
+  void OnInstalled(const ReplicaName& replica, LogPosition applied) { Tell(&Judge::OnInstalled, replica, applied); }
+  std::vector<Violation> OnCatalogueEntry(const CatalogueEntry& entry) { return Tell(&Judge::OnCatalogueEntry, entry); }
+  void OnWatch(const WatchSeen& seen) { Tell(&Judge::OnWatch, seen); }
+  void OnOldRead(const OldRead& read) { Tell(&Judge::OnOldRead, read); }
+  void OnContent(const ContentSeen& seen) { Tell(&Judge::OnContent, seen); }
+  void OnConsumer(const ConsumerSeen& seen) { Tell(&Judge::OnConsumer, seen); }
   // `so_far`: the catalogue's history up to the inspection.
-  void OnInspection(const Inspection& inspection, const CatalogueHistory& so_far);
-  // Returns what that shows by itself.
-  std::vector<Violation> OnRecovery(const LivenessInput& input);
-  void OnLastInput();
+  void OnInspection(const Inspection& inspection, const CatalogueHistory& so_far) {
+    Tell(&Judge::OnInspection, inspection, DigestOf(inspection), WindowsOf(so_far));
+  }
+  std::vector<Violation> OnRecovery(const LivenessInput& input) { return Tell(&Judge::OnRecovery, input); }
+  void OnLastInput() { Tell(&Judge::OnLastInput); }
   // The verdict of all judges: kFail if there is any violation.
   Opinion OnEnd(const RunRecord& record);
 
@@ -84,6 +82,21 @@ class JudgePanel {
   uint64_t reads_checked() const;
 
  private:
+  template <typename Kind, typename... Arguments>
+  const Kind* Seat(Arguments&&... arguments);
+
+  // Hands an input to every judge, and returns the violations that this has added.
+  template <typename Input, typename... Arguments>
+  std::vector<Violation> Tell(Input input, const Arguments&... arguments) {
+    std::vector<Violation> added;
+    for (const auto& judge : judges_) {
+      const size_t known = judge->violations().size();
+      std::invoke(input, *judge, arguments...);
+      for (size_t i = known; i < judge->violations().size(); ++i) added.push_back(judge->violations()[i]);
+    }
+    return added;
+  }
+
   std::vector<std::unique_ptr<Judge>> judges_;
   const ApplyLedger* ledger_;  // of one of them
 };

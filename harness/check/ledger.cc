@@ -23,7 +23,7 @@ bool SameEntry(const LedgerEntry& a, const LedgerEntry& b) {
 
 }  // namespace
 
-ApplyLedger::ApplyLedger(OwnsKey owns_key) : owns_key_(std::move(owns_key)), log_("ledger") {}
+ApplyLedger::ApplyLedger(OwnsKey owns_key) : Judge("ledger"), owns_key_(std::move(owns_key)) {}
 
 ApplyLedger::Tablet& ApplyLedger::tablet(uint32_t number) {
   auto [found, inserted] = tablets_.try_emplace(number);
@@ -54,6 +54,7 @@ std::optional<FoldEffect> ApplyLedger::EffectAt(uint32_t tablet, uint64_t index)
 }
 
 void ApplyLedger::OnRecovered(const ReplicaName& replica, LogPosition applied) {
+  ++inputs_;
   ReplicaState& state = replicas_[{replica.tablet, replica.node}];
   if (state.recovered && replica.incarnation < state.incarnation) {
     log_.Add(ReplicaKey("incarnation", replica), "", "an incarnation begins after a later one",
@@ -85,6 +86,7 @@ bool ApplyLedger::CheckPosition(const ReplicaName& replica, LogPosition applied,
 }
 
 void ApplyLedger::OnApplied(const ReplicaName& replica, const LedgerEntry& entry) {
+  ++inputs_;
   ReplicaState& state = replicas_[{replica.tablet, replica.node}];
   const uint64_t index = entry.op.index;
   if (!state.recovered || state.incarnation != replica.incarnation) {
@@ -217,6 +219,18 @@ void ApplyLedger::TellImpossible(uint32_t number, const Tablet& tablet, const Sl
            std::move(evidence), adopts ? std::string_view() : symptom::kNeverTaken);
 }
 
+void ApplyLedger::OnReply(const ReplySeen& reply) {
+  if (!reply.writes()) return;
+  if (reply.result.outcome == history::Outcome::kOk) {
+    const history::OpId& place = reply.result.position;
+    LogPosition op;
+    if (place.known()) op = {.term = place.term, .index = static_cast<uint64_t>(place.index)};
+    Acknowledged(reply.object, op, reply.session, reply.sequence);
+  } else if (reply.result.outcome == history::Outcome::kFail && reply.sequence != 0) {
+    Refused(reply.object, reply.session, reply.sequence);
+  }
+}
+
 void ApplyLedger::Acknowledged(uint32_t tablet, LogPosition op, uint32_t client, uint64_t sequence) {
   acknowledged_.push_back({tablet, op, client, sequence});
 }
@@ -282,8 +296,9 @@ void ApplyLedger::JudgeRefused(const RefusedWrite& write) {
                          FoldEffectName(group.slots[*applied].effect))});
 }
 
-void ApplyLedger::Finish() {
-  for (const Deferred& deferred : deferred_) Judge(deferred.replica, deferred.digest, Patience::kLast);
+void ApplyLedger::OnLastInput() {
+  if (inputs_ == 0) return;
+  for (const Deferred& deferred : deferred_) JudgeReplica(deferred.replica, deferred.digest, Patience::kLast);
   deferred_.clear();
   for (const AcknowledgedWrite& write : acknowledged_) JudgeAcknowledged(write);
   acknowledged_.clear();
@@ -296,6 +311,13 @@ void ApplyLedger::Finish() {
                               ? " on: it adopts what no replica of another tablet reported"
                               : " on: no replica reported that entry, so no state after it can be computed"));
   }
+}
+
+Opinion ApplyLedger::OnEnd(const RunRecord& record) {
+  if (record.cut_short || unjudged_.empty()) return {};
+  Opinion opinion{.verdict = Verdict::kUnknown};
+  for (const std::string& reason : unjudged_) opinion.notes.push_back(absl::StrCat("not judged: ", reason));
+  return opinion;
 }
 
 void ApplyLedger::Unjudged(std::string reason) {

@@ -31,46 +31,51 @@
 #include "harness/check/fingerprint.h"
 #include "harness/check/fold.h"
 #include "harness/check/inspection.h"
+#include "harness/check/judge.h"
 
 namespace holdfast::check {
 
-class ApplyLedger {
+class ApplyLedger final : public Judge {
  public:
   // Whether a key belongs to a tablet; see Options of JudgePanel. May be empty: all do.
   using OwnsKey = std::function<bool(uint32_t tablet, const std::string& key)>;
   explicit ApplyLedger(OwnsKey owns_key = nullptr);
 
   // A new incarnation begins; its store stands at `applied`.
-  void OnRecovered(const ReplicaName& replica, LogPosition applied);
+  void OnRecovered(const ReplicaName& replica, LogPosition applied) override;
   // Every entry, also one without an effect, in the order of the replica.
-  void OnApplied(const ReplicaName& replica, const LedgerEntry& entry);
+  void OnApplied(const ReplicaName& replica, const LedgerEntry& entry) override;
   // A replica has begun to apply a committed entry whose effect will be durable before it is applied (a snapshot
   // operation): known from here on, also if a crash swallows the report. Optional; without it such a stretch may stay
   // unjudged.
-  void OnBegun(const ReplicaName& replica, const LedgerEntry& entry);
+  void OnBegun(const ReplicaName& replica, const LedgerEntry& entry) override;
   // The replica's state was replaced by that of another one.
-  void OnInstalled(const ReplicaName& replica, LogPosition applied);
+  void OnInstalled(const ReplicaName& replica, LogPosition applied) override;
+  // Passes the end of a write on to one of the next two.
+  void OnReply(const ReplySeen& reply) override;
   // A client was told that its write took effect. `op` is what the reply named; index 0 if it named none.
   void Acknowledged(uint32_t tablet, LogPosition op, uint32_t client, uint64_t sequence);
   // A client was told that its write had no effect and never will have any.
   void Refused(uint32_t tablet, uint32_t client, uint64_t sequence);
 
-  void Check(const Inspection& inspection, const InspectionDigest& digest);
+  // Inspections and replies alone give it nothing to judge: it needs what replicas apply.
+  void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                    const CatalogueWindows& windows) override;
   // One replica; `quiet`: nothing is under way in the cluster.
   void Check(const ReplicaInspection& replica, const ReplicaDigest& digest, bool quiet = false);
 
   // The end of the run: acknowledged writes are in the ledger, refused ones had no effect there, and what had to wait
   // for later entries is judged.
-  void Finish();
+  void OnLastInput() override;
+  // The verdict is unknown if anything stays unjudged.
+  Opinion OnEnd(const RunRecord& record) override;
 
-  const std::vector<Violation>& violations() const { return log_.violations(); }
-  // What could not be judged, in a line for each reason: a verdict of pass needs none. Complete after Finish.
+  // What could not be judged, in a line for each reason: a verdict of pass needs none. Complete after OnLastInput.
   const std::vector<std::string>& unjudged() const { return unjudged_; }
   // Entries known of a tablet, for reports and for the test of vacuity.
   uint64_t entries(uint32_t tablet) const;
   // Returns what became of an entry; nullopt if something before it is not known.
   std::optional<FoldEffect> EffectAt(uint32_t tablet, uint64_t index) const;
-  uint64_t comparisons() const { return comparisons_; }
 
  private:
   // What is known of one index.
@@ -136,7 +141,7 @@ class ApplyLedger {
   // The store of a replica stands at `applied`: the term there must be the ledger's.
   bool CheckPosition(const ReplicaName& replica, LogPosition applied, const char* what);
   // False if it must wait for entries that are not known yet.
-  bool Judge(const ReplicaInspection& replica, const ReplicaDigest& digest, Patience patience);
+  bool JudgeReplica(const ReplicaInspection& replica, const ReplicaDigest& digest, Patience patience);
   bool JudgeRows(const ReplicaInspection& replica, const ReplicaDigest& digest, const Tablet& tablet,
                  Patience patience);
   // Compares what the replica remembers beside its rows.
@@ -175,9 +180,7 @@ class ApplyLedger {
   std::vector<AcknowledgedWrite> acknowledged_;
   std::vector<RefusedWrite> refused_;
   std::vector<Deferred> deferred_;
-  ViolationLog log_;
   std::vector<std::string> unjudged_;
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

@@ -19,13 +19,14 @@ bool Touches(const LedgerEntry& entry, uint32_t snapshot) {
 
 }  // namespace
 
-void ApplyLedger::Check(const Inspection& inspection, const InspectionDigest& digest) {
+void ApplyLedger::OnInspection(const Inspection& inspection, const InspectionDigest& digest, const CatalogueWindows&) {
+  if (inputs_ == 0) return;
   imports_ = inspection.imports;
   for (size_t i = 0; i < inspection.replicas.size(); ++i) Check(inspection.replicas[i], digest[i], inspection.quiet);
 }
 
 void ApplyLedger::Check(const ReplicaInspection& replica, const ReplicaDigest& digest, bool quiet) {
-  if (Judge(replica, digest, quiet ? Patience::kQuiet : Patience::kWait)) return;
+  if (JudgeReplica(replica, digest, quiet ? Patience::kQuiet : Patience::kWait)) return;
   if (deferred_.size() < kDeferredMax) {
     deferred_.push_back({replica, digest});
   } else {
@@ -33,7 +34,7 @@ void ApplyLedger::Check(const ReplicaInspection& replica, const ReplicaDigest& d
   }
 }
 
-bool ApplyLedger::Judge(const ReplicaInspection& replica, const ReplicaDigest& digest, Patience patience) {
+bool ApplyLedger::JudgeReplica(const ReplicaInspection& replica, const ReplicaDigest& digest, Patience patience) {
   if (!replica.error.empty()) {
     if (!replica.damaged) {
       log_.Add(ReplicaKey("store", replica.replica), "I6", "a replica's store can't be read",

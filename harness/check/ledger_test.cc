@@ -40,7 +40,7 @@ class LedgerTest : public ::testing::Test {
   }
   void Check(const ReplicaInspection& replica, bool quiet = false) { ledger_.Check(replica, DigestOf(replica), quiet); }
   std::string Finished() {
-    ledger_.Finish();
+    ledger_.OnLastInput();
     std::string text = TextOf(ledger_.violations());
     for (const std::string& line : ledger_.unjudged()) text += "unjudged: " + line + "\n";
     return text;
@@ -267,7 +267,7 @@ TEST_F(LedgerTest, RejectsAMissingAnExtraAnUnreadableAndAForeignSnapshot) {
   ReplicaInspection foreign = log_.Replica(Node(3), 8);
   foreign.snapshots.push_back({std::nullopt, "feed", "", {1, 3}, {}});
   for (const ReplicaInspection& replica : {missing, extra, unreadable, foreign}) Check(replica);
-  ledger_.Finish();
+  ledger_.OnLastInput();
   EXPECT_THAT(ledger_.violations(), UnorderedElementsAre(Field(&Violation::summary, HasSubstr("misses snapshot 1")),
                                                          Field(&Violation::summary, HasSubstr("holds snapshot 1")),
                                                          Field(&Violation::summary, HasSubstr("can't be read")),
@@ -322,7 +322,7 @@ TEST_F(LedgerTest, LeavesOpenAtTheEndWhatTheNextEntryMightHaveExplained) {
   missing.snapshots.clear();
   Apply(Node(1), 1, 6);
   Check(missing);
-  ledger_.Finish();
+  ledger_.OnLastInput();
   EXPECT_THAT(ledger_.violations(), IsEmpty());
   EXPECT_THAT(ledger_.unjudged(), SizeIs(1));
 }
@@ -435,7 +435,7 @@ TEST_F(LedgerTest, SaysSoWhereAnEntryIsNeverReported) {
   ledger_.OnRecovered(Node(1, 2), log_.at(5).op);
   Apply(Node(1, 2), 6, 8);
   Check(log_.Replica(Node(1, 2), 8));
-  ledger_.Finish();
+  ledger_.OnLastInput();
   EXPECT_THAT(ledger_.violations(), IsEmpty());
   EXPECT_THAT(ledger_.unjudged(), ::testing::Contains(HasSubstr("from index 5 on")));
 }

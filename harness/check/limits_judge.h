@@ -24,16 +24,13 @@ class LimitsJudge final : public Judge {
     uint64_t log_entries_max = 0;  // once everything is applied
     uint64_t log_entries_min = 0;  // that a leader keeps for followers that lag
   };
-  explicit LimitsJudge(const Limits& limits) : limits_(limits), log_("limits") {}
-  std::string name() const override { return "limits"; }
+  explicit LimitsJudge(const Limits& limits) : Judge("limits"), limits_(limits) {}
 
   void OnRecovered(const ReplicaName& replica, LogPosition applied) override { applied_[replica] = {applied.index}; }
   void OnApplied(const ReplicaName& replica, const LedgerEntry& entry) override;
   void OnInstalled(const ReplicaName& replica, LogPosition applied) override;
   void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
                     const CatalogueWindows& seen) override;
-
-  std::vector<Violation> violations() const override { return log_.violations(); }
 
  private:
   // More than one may be needless: a leader learns only from the answer how far a follower is.
@@ -45,7 +42,6 @@ class LimitsJudge final : public Judge {
 
   const Limits limits_;
   std::map<ReplicaName, Progress> applied_;
-  ViolationLog log_;
 };
 
 }  // namespace holdfast::check

@@ -85,18 +85,17 @@ Opinion OldReadsJudge::OnEnd(const RunRecord& record) {
     const auto after = row.placed.upper_bound(place);
     const bool is_first = after == row.placed.begin();
     if (writes.RestoredBetween(read.object, is_first ? Place(0, -2) : std::prev(after)->first, place)) continue;
-    ++checked_;
+    ++reads_checked_;
     const Value expected = is_first ? std::nullopt : std::prev(after)->second;
     if (read.value == expected) continue;
-    violations_.push_back(
-        {name(),
-         "I1",
-         absl::StrCat("a read of an earlier state returned another one: ", read.operation),
-         {absl::StrCat("the row ", history::Quote(read.key), " at position ", read.position.index, " was read as ",
-                       ValueText(read.value)),
-          is_first ? "nobody had written it by then"
-                   : absl::StrCat("the last write by then, at position ", std::prev(after)->first.second, ", made it ",
-                                  ValueText(expected))}});
+    log_.Add({name(),
+              "I1",
+              absl::StrCat("a read of an earlier state returned another one: ", read.operation),
+              {absl::StrCat("the row ", history::Quote(read.key), " at position ", read.position.index, " was read as ",
+                            ValueText(read.value)),
+               is_first ? "nobody had written it by then"
+                        : absl::StrCat("the last write by then, at position ", std::prev(after)->first.second,
+                                       ", made it ", ValueText(expected))}});
     return {};
   }
   return {};

@@ -17,16 +17,15 @@ namespace holdfast::check {
 
 class OldReadsJudge final : public Judge {
  public:
-  std::string name() const override { return "old-reads"; }
-  void OnOldRead(const OldRead& read) override { reads_.push_back(read); }
+  OldReadsJudge() : Judge("old-reads") {}
+  void OnOldRead(const OldRead& read) override {
+    ++inputs_;
+    reads_.push_back(read);
+  }
   Opinion OnEnd(const RunRecord& record) override;
-
-  uint64_t inputs() const override { return reads_.size(); }
-  uint64_t reads_checked() const override { return checked_; }
 
  private:
   std::vector<OldRead> reads_;
-  uint64_t checked_ = 0;
 };
 
 }  // namespace holdfast::check

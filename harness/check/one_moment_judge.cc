@@ -75,11 +75,10 @@ void OneMomentJudge::Check(const History& history, const Cuts& cuts, std::option
     return absl::StrCat(history.Describe(write), ", at position ", operation.hint.index,
                         " of its tablet, which is seen as it was at ", cuts.by_object.at(operation.object));
   };
-  violations_.push_back(
-      {name(),
-       "",
-       absl::StrCat(cuts.of, " contains a write, and not one that was acknowledged before it was requested"),
-       {absl::StrCat("contained: ", describe(*contained)), absl::StrCat("missing: ", describe(*missing))}});
+  log_.Add({name(),
+            "",
+            absl::StrCat(cuts.of, " contains a write, and not one that was acknowledged before it was requested"),
+            {absl::StrCat("contained: ", describe(*contained)), absl::StrCat("missing: ", describe(*missing))}});
 }
 
 }  // namespace holdfast::check

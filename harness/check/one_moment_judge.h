@@ -23,10 +23,8 @@ namespace holdfast::check {
 
 class OneMomentJudge final : public Judge {
  public:
-  std::string name() const override { return "snapshot-table"; }
+  OneMomentJudge() : Judge("snapshot-table") {}
   Opinion OnEnd(const RunRecord& record) override;
-
-  uint64_t comparisons() const override { return comparisons_; }
 
  private:
   // Where a snapshot or a group of scans cuts the log of each of its objects: it contains the writes up to there.
@@ -38,8 +36,6 @@ class OneMomentJudge final : public Judge {
   void Check(const history::History& history, const Cuts& cuts);
   // Judges the writes of one client, or of all.
   void Check(const history::History& history, const Cuts& cuts, std::optional<uint32_t> client);
-
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

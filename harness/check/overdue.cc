@@ -1,17 +1,18 @@
 #include "harness/check/overdue.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
 namespace holdfast::check {
 
-std::optional<Violation> OverdueJudge::OnCatalogueEntry(const CatalogueEntry& entry) {
+void OverdueJudge::OnCatalogueEntry(const CatalogueEntry& entry) {
   ++inputs_;
   if (entry.at.index <= last_.at.index) {
     if (entry.by_leader) NoteLeader(entry);
-    return std::nullopt;
+    return;
   }
   std::optional<Violation> found;
   std::map<uint32_t, Wait> creating;
@@ -35,8 +36,7 @@ std::optional<Violation> OverdueJudge::OnCatalogueEntry(const CatalogueEntry& en
   }
   creating_ = std::move(creating);
   last_ = entry;
-  if (found) violations_.push_back(*found);
-  return found;
+  if (found) log_.Add(*std::move(found));
 }
 
 // The leader of the entry's term has applied it, later than the follower that reported it first.

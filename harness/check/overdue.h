@@ -11,7 +11,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,12 +21,11 @@ namespace holdfast::check {
 class OverdueJudge final : public Judge {
  public:
   // `limit_us`: the time that a create has, and what its leader may need to notice that it is over.
-  explicit OverdueJudge(int64_t limit_us) : limit_us_(limit_us) {}
-  std::string name() const override { return "overdue"; }
+  explicit OverdueJudge(int64_t limit_us) : Judge("overdue"), limit_us_(limit_us) {}
 
   // Every replica may report the entry. After the first report, only the time at which the leader applied it is taken.
   // The violation is about the entry before this one.
-  std::optional<Violation> OnCatalogueEntry(const CatalogueEntry& entry) override;
+  void OnCatalogueEntry(const CatalogueEntry& entry) override;
 
  private:
   // A create that is waited for: which entry began the wait of the leader of last_'s term, and when it was applied.

@@ -15,14 +15,20 @@ class OverdueTest : public ::testing::Test {
     CatalogueEntry entry{.at = {term, ++index_}, .proposed_us = time_us, .applied_us = time_us + commit_us};
     if (state_) entry.snapshots_before[1] = *state_;
     state_ = after;
-    return overdue_.OnCatalogueEntry(entry).has_value();
+    return IsViolation(entry);
   }
 
   // The leader of the term applies a command that was told of before.
   void LeaderApplies(uint64_t term, uint64_t index, int64_t applied_us) {
     const CatalogueEntry entry{
         .at = {term, index}, .proposed_us = applied_us, .applied_us = applied_us, .by_leader = true};
-    EXPECT_FALSE(overdue_.OnCatalogueEntry(entry).has_value());
+    EXPECT_FALSE(IsViolation(entry));
+  }
+
+  bool IsViolation(const CatalogueEntry& entry) {
+    const size_t known = overdue_.violations().size();
+    overdue_.OnCatalogueEntry(entry);
+    return overdue_.violations().size() > known;
   }
 
   OverdueJudge overdue_{100};

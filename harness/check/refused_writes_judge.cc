@@ -56,7 +56,7 @@ Opinion RefusedWritesJudge::OnEnd(const RunRecord& record) {
       }
     }
     if (!writer) continue;
-    violations_.push_back(
+    log_.Add(
         {name(),
          "I8",
          "a write that was answered with \"fail\" took effect",

@@ -16,10 +16,8 @@ namespace holdfast::check {
 
 class RefusedWritesJudge final : public Judge {
  public:
-  std::string name() const override { return "refused-writes"; }
+  RefusedWritesJudge() : Judge("refused-writes") {}
   Opinion OnEnd(const RunRecord& record) override;
-
- private:
 };
 
 }  // namespace holdfast::check

@@ -39,7 +39,9 @@ ReplicaAgreement::Seen ReplicaAgreement::See(const ReplicaInspection& replica, c
   return seen;
 }
 
-void ReplicaAgreement::Check(const Inspection& inspection, const InspectionDigest& digest) {
+void ReplicaAgreement::OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                                    const CatalogueWindows&) {
+  inputs_ += inspection.replicas.size();
   std::vector<Seen*> fresh;
   for (size_t i = 0; i < inspection.replicas.size(); ++i) {
     const ReplicaInspection& replica = inspection.replicas[i];

@@ -19,17 +19,16 @@
 #include "harness/check/evidence.h"
 #include "harness/check/fingerprint.h"
 #include "harness/check/inspection.h"
+#include "harness/check/judge.h"
 
 namespace holdfast::check {
 
-class ReplicaAgreement {
+class ReplicaAgreement final : public Judge {
  public:
-  ReplicaAgreement() : log_("replica-agreement") {}
+  ReplicaAgreement() : Judge("replica-agreement") {}
 
-  void Check(const Inspection& inspection, const InspectionDigest& digest);
-  const std::vector<Violation>& violations() const { return log_.violations(); }
-  // Pairs of states that were compared: none means that nothing was shown.
-  uint64_t comparisons() const { return comparisons_; }
+  void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                    const CatalogueWindows& windows) override;
 
  private:
   // The first state seen at an index; later ones are held against it.
@@ -55,8 +54,6 @@ class ReplicaAgreement {
   void CompareRows(const char* what, const Rows ReplicaInspection::*rows, const Seen& first, const Seen& second);
 
   std::map<std::pair<uint32_t, uint64_t>, Seen> seen_;  // (tablet, applied index)
-  ViolationLog log_;
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

@@ -23,7 +23,7 @@ class ReplicaAgreementTest : public ::testing::Test {
       inspection_.replicas.back().metadata = {{"q1", "ok"}};
     }
   }
-  void Check() { agreement_.Check(inspection_, DigestOf(inspection_)); }
+  void Check() { agreement_.OnInspection(inspection_, DigestOf(inspection_), {}); }
 
   ModelLog log_;
   Inspection inspection_;
@@ -84,7 +84,7 @@ TEST_F(ReplicaAgreementTest, AcceptsOneIdInFlightUnlessQuietAndNeverTwo) {
   EXPECT_THAT(agreement_.violations(), SizeIs(1));
   ReplicaAgreement quiet;
   inspection_.quiet = true;
-  quiet.Check(inspection_, DigestOf(inspection_));
+  quiet.OnInspection(inspection_, DigestOf(inspection_), {});
   EXPECT_THAT(quiet.violations(), SizeIs(2));
 }
 

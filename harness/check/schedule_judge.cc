@@ -249,7 +249,7 @@ bool HasExpired(const ScheduledLife& snapshot, const ScheduleLife& life, int64_t
 
 Opinion ScheduleJudge::OnEnd(const RunRecord& record) {
   inputs_ = record.catalogue.size();
-  violations_ = CheckSchedules(record.catalogue, record.clock_error_us);
+  log_.AddAll(CheckSchedules(record.catalogue, record.clock_error_us));
   return {};
 }
 

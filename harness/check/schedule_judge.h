@@ -25,7 +25,7 @@ namespace holdfast::check {
 
 class ScheduleJudge final : public Judge {
  public:
-  std::string name() const override { return "schedule"; }
+  ScheduleJudge() : Judge("schedule") {}
   Opinion OnEnd(const RunRecord& record) override;
 };
 

@@ -23,8 +23,10 @@ bool Promised(const SnapshotWindow& window, int64_t event) {
 
 }  // namespace
 
-void SnapshotsOnDisk::Check(const Inspection& inspection, const InspectionDigest& digest,
-                            const CatalogueWindows& windows) {
+void SnapshotsOnDisk::OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                                   const CatalogueWindows& windows) {
+  if (!options_.in_replicas) return;
+  for (const ReplicaInspection& replica : inspection.replicas) inputs_ += replica.snapshots.size();
   for (size_t i = 0; i < inspection.replicas.size(); ++i) CheckContent(inspection.replicas[i], digest[i], inspection);
   if (inspection.partial) return;
   for (const auto& [snapshot, window] : windows.snapshots) {

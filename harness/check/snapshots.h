@@ -18,22 +18,23 @@
 #include "harness/check/evidence.h"
 #include "harness/check/fingerprint.h"
 #include "harness/check/inspection.h"
+#include "harness/check/judge.h"
 
 namespace holdfast::check {
 
-class SnapshotsOnDisk {
+class SnapshotsOnDisk final : public Judge {
  public:
   struct Options {
     uint32_t tablets_per_table = 1;
     // The cluster claims that COMPLETE waits until a majority of each tablet has applied the create.
     bool complete_waits_for_majority = false;
+    // Replicas show the directories of their snapshots. Otherwise nothing can be said of them, and the judge is silent.
+    bool in_replicas = true;
   };
-  explicit SnapshotsOnDisk(Options options) : options_(options), log_("snapshots") {}
+  explicit SnapshotsOnDisk(Options options) : Judge("snapshots"), options_(options) {}
 
-  // `windows`: what clients had seen of the catalogue when the inspection was made.
-  void Check(const Inspection& inspection, const InspectionDigest& digest, const CatalogueWindows& windows);
-  const std::vector<Violation>& violations() const { return log_.violations(); }
-  uint64_t comparisons() const { return comparisons_; }
+  void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
+                    const CatalogueWindows& windows) override;
 
  private:
   struct Content {
@@ -64,8 +65,6 @@ class SnapshotsOnDisk {
 
   const Options options_;
   std::map<std::pair<uint32_t, uint32_t>, Content> contents_;  // (tablet, snapshot)
-  ViolationLog log_;
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

@@ -29,8 +29,8 @@ class SnapshotsTest : public ::testing::Test {
     inspection_.event = 100;
     for (uint32_t node = 1; node <= 3; ++node) inspection_.replicas.push_back(log_.Replica({1, node, 1}, 3));
   }
-  void Check() { snapshots_.Check(inspection_, DigestOf(inspection_), windows_); }
-  void CheckInventory() { inventory_.Check(inspection_, windows_); }
+  void Check() { snapshots_.OnInspection(inspection_, DigestOf(inspection_), windows_); }
+  void CheckInventory() { inventory_.OnInspection(inspection_, {}, windows_); }
 
   ModelLog log_;
   CatalogueWindows windows_;
@@ -148,10 +148,10 @@ TEST_F(SnapshotsTest, PromisesNothingBeforeCompleteIsSeenNorAfterADeleteIsInvoke
 TEST_F(SnapshotsTest, HoldsAClusterToTheMajorityThatItClaims) {
   SnapshotsOnDisk strict({.tablets_per_table = 2, .complete_waits_for_majority = true});
   inspection_.replicas[1] = log_.Replica({1, 2, 1}, 1);
-  strict.Check(inspection_, DigestOf(inspection_), windows_);
+  strict.OnInspection(inspection_, DigestOf(inspection_), windows_);
   EXPECT_THAT(strict.violations(), IsEmpty());
   inspection_.replicas[2] = log_.Replica({1, 3, 1}, 1);
-  strict.Check(inspection_, DigestOf(inspection_), windows_);
+  strict.OnInspection(inspection_, DigestOf(inspection_), windows_);
   EXPECT_THAT(strict.violations(), SizeIs(1));
 }
 
@@ -163,7 +163,7 @@ TEST_F(SnapshotsTest, InventoryRejectsWhatADeletedOrFailedSnapshotLeaves) {
   windows_.snapshots[5].deleted_seen = history::kPending;
   windows_.snapshots[5].failed_seen = 90;
   Inventory failed(2);
-  failed.Check(inspection_, windows_);
+  failed.OnInspection(inspection_, {}, windows_);
   EXPECT_THAT(failed.violations(), SizeIs(3));
 }
 
@@ -173,7 +173,7 @@ TEST_F(SnapshotsTest, InventoryAcceptsADirectoryWhoseDeletionNobodySawYet) {
   windows_.snapshots[5].deleted_seen = 101;
   CheckInventory();
   EXPECT_THAT(inventory_.violations(), IsEmpty());
-  EXPECT_EQ(inventory_.quiet_inspections(), 1u);
+  EXPECT_EQ(inventory_.inputs(), 1u);
 }
 
 TEST_F(SnapshotsTest, InventoryRejectsStraysOnlyWhenQuiet) {
@@ -194,11 +194,11 @@ TEST_F(SnapshotsTest, InventoryRejectsSnapshotsOfOtherTablesOfRefusedCreatesAndO
   ASSERT_THAT(inventory_.violations(), SizeIs(1));
   EXPECT_THAT(TextOf(inventory_.violations()), HasSubstr("does not cover table 0"));
   Inventory refused(2);
-  refused.Check(inspection_, {});
+  refused.OnInspection(inspection_, {}, {});
   EXPECT_THAT(refused.violations(), SizeIs(1));
   Inventory nameless(2);
   inspection_.replicas[0].snapshots[0].snapshot.reset();
-  nameless.Check(inspection_, windows_);
+  nameless.OnInspection(inspection_, {}, windows_);
   EXPECT_THAT(nameless.violations(), SizeIs(1));
 }
 

@@ -87,10 +87,10 @@ class AdoptionTest : public ::testing::Test {
     Inspection inspection;
     inspection.imports = {1000};
     inspection.replicas.push_back(std::move(replica));
-    ledger_.Check(inspection, DigestOf(inspection));
+    ledger_.OnInspection(inspection, DigestOf(inspection), {});
   }
   std::string Finished() {
-    ledger_.Finish();
+    ledger_.OnLastInput();
     std::string text = TextOf(ledger_.violations());
     for (const std::string& line : ledger_.unjudged()) text += "unjudged: " + line + "\n";
     return text;
@@ -318,12 +318,12 @@ class DroppedTableTest : public ::testing::Test {
   }
   std::string InventoryFinds() {
     Inventory inventory(1);
-    inventory.Check(inspection_, windows_);
+    inventory.OnInspection(inspection_, {}, windows_);
     return TextOf(inventory.violations());
   }
   std::string SnapshotsFind() {
     SnapshotsOnDisk snapshots({.tablets_per_table = 1});
-    snapshots.Check(inspection_, DigestOf(inspection_), windows_);
+    snapshots.OnInspection(inspection_, DigestOf(inspection_), windows_);
     return TextOf(snapshots.violations());
   }
 
@@ -375,15 +375,15 @@ TEST_F(DroppedTableTest, AgreementAndContentLeaveImportsToTheLedger) {
   inspection_.replicas = {log_.Replica({1, 1, 1}, 2), log_.Replica({1, 2, 1}, 2)};
   inspection_.replicas[0].snapshots.push_back({1000, "1000", "", {9, 9}, {{"x", "y"}}});
   ReplicaAgreement patient;
-  patient.Check(inspection_, DigestOf(inspection_));
+  patient.OnInspection(inspection_, DigestOf(inspection_), {});
   EXPECT_THAT(patient.violations(), IsEmpty()) << "the directory may be ahead of the rows";
   inspection_.replicas[0].snapshots.back().op = {1, 1};
   ReplicaAgreement agreement;
-  agreement.Check(inspection_, DigestOf(inspection_));
+  agreement.OnInspection(inspection_, DigestOf(inspection_), {});
   EXPECT_THAT(agreement.violations(), SizeIs(1));
   inspection_.imports = {1000};
   ReplicaAgreement knowing;
-  knowing.Check(inspection_, DigestOf(inspection_));
+  knowing.OnInspection(inspection_, DigestOf(inspection_), {});
   EXPECT_THAT(knowing.violations(), IsEmpty());
 }
 

@@ -101,8 +101,7 @@ void WatchJudge::FindMissing(Watch* watch) {
 
 void WatchJudge::Violate(Watch* watch, const std::string& what, std::vector<std::string> evidence) {
   if (std::exchange(watch->is_wrong, true)) return;
-  violations_.push_back(
-      {name(), "I1", absl::StrCat("the watch of node ", watch->node, " ", what), std::move(evidence)});
+  log_.Add({name(), "I1", absl::StrCat("the watch of node ", watch->node, " ", what), std::move(evidence)});
 }
 
 }  // namespace holdfast::check

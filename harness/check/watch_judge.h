@@ -22,11 +22,9 @@ namespace holdfast::check {
 
 class WatchJudge final : public Judge {
  public:
-  std::string name() const override { return "watches"; }
+  WatchJudge() : Judge("watches") {}
   void OnWatch(const WatchSeen& seen) override;
   Opinion OnEnd(const RunRecord& record) override;
-
-  uint64_t comparisons() const override { return comparisons_; }
 
  private:
   // The place of a change in the log of an object.
@@ -57,7 +55,6 @@ class WatchJudge final : public Judge {
 
   std::map<uint32_t, Watch> watches_;
   std::map<Place, std::map<std::string, Change>> changes_;
-  uint64_t comparisons_ = 0;
 };
 
 }  // namespace holdfast::check

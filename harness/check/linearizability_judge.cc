@@ -1,0 +1,50 @@
+#include "harness/check/linearizability_judge.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "harness/check/linearize/linearizability.h"
+#include "harness/check/plain_words.h"
+#include "harness/check/transactions/row_transactions.h"
+#include "harness/check/transactions/transaction_judge.h"
+
+namespace holdfast::check {
+
+Opinion LinearizabilityJudge::OnEnd(const RunRecord& record) {
+  for (const history::Operation& operation : record.history.operations) {
+    ++inputs_;
+    const bool reads = history::OnlyReads(operation.kind) || operation.kind == history::Kind::kIncrement;
+    const bool observes = (reads && operation.value != history::kUnobserved) || history::History::HasRows(operation);
+    if (operation.ok() && observes) ++reads_checked_;
+  }
+  if (record.cut_short) return {};
+  LinearizabilityOptions options;
+  options.limits.work_max = work_max_;
+  const LinearizabilityResult result = CheckLinearizability(record.history, options);
+  Opinion opinion{.verdict = result.verdict};
+  if (result.verdict != Verdict::kPass && !result.reason.empty()) {
+    opinion.notes.push_back(absl::StrCat("linearizability: ", result.reason));
+  }
+  if (result.verdict != Verdict::kFail && as_transactions_) JudgeAsTransactions(record.history);
+  if (!result.evidence) return opinion;
+  log_.Add({name(),
+            "",
+            absl::StrCat("the history of tablet ", result.evidence->object, " is not linearizable"),
+            {result.evidence->Text(record.history),
+             std::string(kInPlainWords) + PlainWords(record.history, *result.evidence)}});
+  return opinion;
+}
+
+void LinearizabilityJudge::JudgeAsTransactions(const history::History& history) {
+  const TransactionVerdict verdict = JudgeTransactions(TransactionsOfRows(history), {});
+  if (verdict.passed()) return;
+  const TransactionFinding& finding = verdict.findings.front();
+  std::vector<std::string> evidence = {absl::StrCat(AnomalyName(finding), ": ", finding.text)};
+  for (const TransactionId id : finding.transactions)
+    evidence.push_back(absl::StrCat("T", id + 1, " is ", history.Describe(id)));
+  log_.Add({"transactions", "", "batches, scans and snapshots are not strictly serializable", std::move(evidence)});
+}
+
+}  // namespace holdfast::check
