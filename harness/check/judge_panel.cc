@@ -39,7 +39,7 @@ JudgePanel::JudgePanel(const Options& options) {
                                                  .in_replicas = options.snapshots_in_replicas});
   Seat<Inventory>(options.tablets_per_table);
   Seat<CatalogueJudge>(CatalogueOptions{options.tables, options.tablets_change, options.is_undisturbed});
-  if (options.has_schedules) Seat<ScheduleJudge>();
+  if (options.has_schedules) Seat<ScheduleJudge>(options.schedule_delay_us_max);
   Seat<ReplyOrderJudge>();
   Seat<ScanJudge>(options.owns_key, options.before);
   Seat<EndingJudge>();

@@ -42,6 +42,7 @@ class JudgePanel {
     bool has_contents = false;  // snapshots contain more than rows
     bool has_consumers = false;
     bool has_schedules = false;
+    std::optional<int64_t> schedule_delay_us_max = std::nullopt;  // as in ScheduleJudge
     // These two are as in CatalogueOptions.
     bool tablets_change = false;
     bool is_undisturbed = false;

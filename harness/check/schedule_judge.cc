@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "harness/check/catalogue_tracks.h"
@@ -245,16 +246,55 @@ bool HasExpired(const ScheduledLife& snapshot, const ScheduleLife& life, int64_t
   });
 }
 
+// The interval counts from the latest reply that shows a snapshot as new or a new rhythm, or that follows one that
+// shows an unfinished snapshot.
+std::optional<Violation> FindLateSnapshot(const CatalogueHistory& history, uint32_t schedule, const ScheduleLife& life,
+                                          int64_t delay_us_max) {
+  int64_t since_us = 0;
+  bool was_busy = false;
+  for (const Asked& op : history) {
+    if (op.schedule == schedule && op.interval_us != 0) since_us = std::max(since_us, op.complete_us + 1);
+    if (!IsAnsweredList(op) || !life.ExistsThroughout(op)) continue;
+    bool is_busy = false;
+    bool has_new = false;
+    for (const Asked::Scheduled& listed : op.scheduled) {
+      if (listed.schedule != schedule) continue;
+      is_busy = is_busy || (!listed.was_complete && listed.state != CatalogueState::kDeleted);
+      has_new = has_new || life.snapshots.at(listed.number).first_with == &op;
+    }
+    if (std::exchange(was_busy, is_busy) || is_busy || has_new) since_us = std::max(since_us, op.complete_us);
+    const int64_t interval_us = life.InForce(&Asked::interval_us, since_us, op.complete_us).second;
+    if (op.invoke_us - since_us <= interval_us + delay_us_max) continue;
+    return Violation{"schedule",
+                     "",
+                     absl::StrCat("schedule ", schedule, " does not keep its interval"),
+                     {absl::StrCat("it began no snapshot from ", since_us, " us to ", op.invoke_us,
+                                   " us, and its interval was ", interval_us, " us"),
+                      OperationText(op)}};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Opinion ScheduleJudge::OnEnd(const RunRecord& record) {
   inputs_ = record.catalogue.size();
   log_.AddAll(CheckSchedules(record.catalogue, record.clock_error_us));
+  if (delay_us_max_) log_.AddAll(CheckIntervals(record.catalogue, *delay_us_max_));
   return {};
 }
 
 std::vector<Violation> CheckSchedules(const CatalogueHistory& history, std::optional<int64_t> clock_error_us) {
   return ScheduleCheck(history, clock_error_us).Run();
+}
+
+std::vector<Violation> CheckIntervals(const CatalogueHistory& history, int64_t delay_us_max) {
+  std::vector<Violation> found;
+  for (const auto& [schedule, life] : LivesOf(history)) {
+    std::optional<Violation> late = FindLateSnapshot(history, schedule, life, delay_us_max);
+    if (late) found.push_back(*std::move(late));
+  }
+  return found;
 }
 
 std::vector<std::string> ScheduleDebts(const CatalogueHistory& history, size_t since,

@@ -111,6 +111,26 @@ TEST_F(ScheduleJudgeTest, ASnapshotIsKeptForTheRetention) {
   EXPECT_EQ(Verdict(), "");
 }
 
+TEST_F(ScheduleJudgeTest, TheNextSnapshotBeginsAfterTheIntervalThatIsInForce) {
+  const auto is_late = [this] { return !CheckIntervals(history_, kSecond).empty(); };
+  List(5, {kFirst});
+  EXPECT_FALSE(is_late());
+  List(6, {kFirst});
+  EXPECT_TRUE(is_late());
+  history_.pop_back();
+  for (const int64_t at_s : {6, 20}) List(at_s, {kFirst, {102, 1, CatalogueState::kCreating, false}});
+  List(30, {kFirst, kSecondMade});
+  EXPECT_FALSE(is_late()) << "none is begun while one is being made";
+  SetRetention(Op::Kind::kChangeSchedule, 31, 600);
+  history_.back().interval_us = 600 * kSecond;
+  List(100, {kFirst, kSecondMade});
+  SetRetention(Op::Kind::kChangeSchedule, 101, 600);
+  List(103, {kFirst, kSecondMade});
+  EXPECT_FALSE(is_late());
+  List(104, {kFirst, kSecondMade});
+  EXPECT_TRUE(is_late()) << "the shorter interval is in force";
+}
+
 TEST_F(ScheduleJudgeTest, AScheduleOwesANewSnapshotAndTheRemovalOfOldOnes) {
   List(30, {kFirst});
   const size_t since = history_.size() - 1;

@@ -11,6 +11,13 @@
 namespace holdfast::run {
 namespace {
 
+// Returns how long a master that nothing disturbs may need to notice that something is due, and to act.
+int64_t NoticeUsMax(const plan::Plan& plan, const plan::Capabilities& system) {
+  constexpr uint64_t kSlackUs = 300'000;
+  const uint64_t pass_us = system.TuningOr("reconcile_interval_us", plan.options().reconcile_interval_us(), 0);
+  return static_cast<int64_t>(2 * pass_us + kSlackUs);
+}
+
 // Returns after which time a create must have failed, or 0 if faults of the plan may hide that. A leader notices an
 // overdue snapshot in one of its passes, unless it is just handing over its lead. Clocks that jump don't measure time,
 // nor do leaders that were paused or that wait for their own disks.
@@ -20,10 +27,8 @@ int64_t CreateUsMax(const plan::Plan& plan, const plan::Capabilities& system) {
     const bool is_slow_disk = fault.has_disk() && fault.disk().effect() == fault::Disk::LATENCY;
     if (fault.has_clock() || fault.has_pause() || is_slow_disk || step.move().master()) return 0;
   }
-  constexpr uint64_t kSlackUs = 300'000;
   const uint64_t timeout_us = system.TuningOr("snapshot_timeout_us", plan.options().snapshot_timeout_us(), 0);
-  const uint64_t pass_us = system.TuningOr("reconcile_interval_us", plan.options().reconcile_interval_us(), 0);
-  return timeout_us == 0 ? 0 : static_cast<int64_t>(timeout_us + 2 * pass_us + kSlackUs);
+  return timeout_us == 0 ? 0 : static_cast<int64_t>(timeout_us) + NoticeUsMax(plan, system);
 }
 
 check::LimitsJudge::Limits LimitsOf(const plan::Plan& plan, const plan::Capabilities& system) {
@@ -65,6 +70,7 @@ check::JudgePanel::Options JudgeOptions(const plan::Plan& plan, const plan::Capa
   options.tablets_change = plan.shape().tablets_at_start() != 0 || std::ranges::any_of(plan.steps(), moves);
   const auto disturbs = [](const plan::Step& step) { return step.has_fault() || step.has_move(); };
   options.is_undisturbed = system.deterministic && !plan.has_world() && std::ranges::none_of(plan.steps(), disturbs);
+  if (options.is_undisturbed && !options.tablets_change) options.schedule_delay_us_max = NoticeUsMax(plan, system);
   return options;
 }
 

@@ -146,9 +146,12 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
     for (uint64_t n = draw(profile.leases); n > 0; --n) draft.clients().AddLease(draft.Between(0, draft.duration_us()));
   }
   if (draft.SideDraw(0x72617265) % 1000 < profile.rare_permille) AddRareSituation(&draft);
-  if (draft.SideDraw(0x73636865) % 1000 < profile.schedule_permille) AddSchedules(&draft);
+  const bool has_schedules = draft.SideDraw(0x73636865) % 1000 < profile.schedule_permille;
+  if (has_schedules) AddSchedules(&draft);
   if (draft.shape().tablets_at_start() != 0) AddSplits(&draft);
+  const bool is_calm = has_schedules && draft.shape().tablets_at_start() == 0 && draft.SideDraw(0x63616c6d) % 10 == 0;
   generated.plan = draft.Finish();
+  if (is_calm) RemoveDisturbances(&generated.plan);
   generated.plan.set_skip_epilogue(profile.skips_epilogue);
   // Elsewhere only the restore after the loss of power shows that snapshots are durable.
   if (!profile.skips_epilogue && system.snapshots && system.snapshots->in_replicas) {

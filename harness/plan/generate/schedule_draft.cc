@@ -1,6 +1,7 @@
 #include "harness/plan/generate/schedule_draft.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/plan/generate/theme_parts.h"
 
@@ -98,6 +99,19 @@ void AddSchedules(Draft* draft) {
   ScheduleDraft(1, draft->Between(0, draft->duration_us() / 4), draft).Play();
   // The second one is refused unless it has other tables, or the first one is gone.
   if (draft->Chance(250)) ScheduleDraft(2, draft->Between(0, draft->duration_us()), draft).Play();
+}
+
+void RemoveDisturbances(Plan* plan) {
+  plan->clear_world();
+  google::protobuf::RepeatedPtrField<Step> steps;
+  steps.Swap(plan->mutable_steps());
+  uint64_t gap_us = 0;
+  for (Step& step : steps) {
+    gap_us += step.gap_us();
+    if (step.has_fault() || step.has_move() || step.has_membership()) continue;
+    step.set_gap_us(std::exchange(gap_us, 0));
+    *plan->add_steps() = std::move(step);
+  }
 }
 
 }  // namespace holdfast::plan
