@@ -1,3 +1,3 @@
-foreach(folder history check plan cluster run campaign report intree sim disk process driver cli)
+foreach(folder history check plan cluster run campaign report intree sim process driver cli)
   add_subdirectory(${folder})
 endforeach()

@@ -29,7 +29,7 @@ const std::vector<std::string> kClusterLayers = {"base",   "proto",  "raft", "ru
 const std::vector<std::string> kHarnessLayers = {"history",        "check/linearize", "check",   "plan",
                                                  "plan/shrink",    "plan/generate",   "cluster", "run",
                                                  "campaign/speed", "campaign",        "report",  "report/explain",
-                                                 "report/picture", "intree",          "sim",     "disk",
+                                                 "report/picture", "intree",          "sim",     "process/disk",
                                                  "process",        "driver",          "cli"};
 // These know no system under test by name.
 const std::vector<std::string> kNeutralFolders = {"history", "check", "plan", "cluster", "run", "campaign", "report"};
@@ -107,7 +107,7 @@ bool MayIncludeLibrary(const std::string& from, const std::string& library) {
 
 // Where real time, threads and randomness are at home.
 bool IsBehindTheSeams(const std::string& path) {
-  return std::ranges::any_of(std::vector<std::string>{"sut/server/", "sut/tools/", "harness/process/", "harness/disk/",
+  return std::ranges::any_of(std::vector<std::string>{"sut/server/", "sut/tools/", "harness/process/",
                                                       "harness/driver/", "harness/cli/", "harness/campaign/"},
                              [&](const std::string& prefix) { return absl::StartsWith(path, prefix); });
 }

@@ -39,6 +39,12 @@ std::string Counted(int64_t count, const std::string& one, const std::string& ma
 
 std::string PlansText(const Campaign& campaign) { return Counted(campaign.plans(), "plan", "plans"); }
 
+// "12.2 a second". Plans in real servers are slower: "7.5 a minute".
+std::string RateText(const Campaign& campaign) {
+  const double rate = campaign.plans_per_second();
+  return rate < 1 ? absl::StrFormat("%.1f a minute", 60 * rate) : absl::StrFormat("%.1f a second", rate);
+}
+
 // "2 new causes, 1 still there": those of the states that occur.
 std::string CausesText(const Campaign& campaign, const std::vector<Cause::State>& states) {
   std::vector<std::string> parts;
@@ -173,8 +179,7 @@ std::string TerminalText(const Campaign& campaign, bool is_verbose) {
     failed += profile.failed();
     processor_s += profile.seconds();
   }
-  add("plans", absl::StrFormat("%d run in %.1f s (%.1f a second)", campaign.plans(), campaign.seconds(),
-                               campaign.plans_per_second()));
+  add("plans", absl::StrFormat("%d run in %.1f s (%s)", campaign.plans(), campaign.seconds(), RateText(campaign)));
   add("verdicts", absl::StrFormat("%d pass, %d vacuous, %d unknown, %d failed", passed, vacuous, unknown, failed));
   add("work", absl::StrFormat("%d operations, %d snapshots, %d restores",
                               sum({"operations ok", "operations failed", "operations indeterminate"}),
@@ -269,10 +274,9 @@ std::string MarkdownSummary(const Campaign& campaign) {
                     FewSteps(cause, ""), "```\n</details>\n");
   }
   const Coverage& coverage = campaign.coverage();
-  absl::StrAppend(&text, "\n", PlansText(campaign), " in ", DurationText(campaign.seconds()), " (",
-                  absl::StrFormat("%.1f", campaign.plans_per_second()), " a second), commit `",
-                  campaign.build().commit(), "`; ", NightOf(campaign).cells_reached(), " of ", coverage.cells_size(),
-                  " pairs of snapshot phase and fault, ", coverage.probes_size(), " of ",
+  absl::StrAppend(&text, "\n", PlansText(campaign), " in ", DurationText(campaign.seconds()), " (", RateText(campaign),
+                  "), commit `", campaign.build().commit(), "`; ", NightOf(campaign).cells_reached(), " of ",
+                  coverage.cells_size(), " pairs of snapshot phase and fault, ", coverage.probes_size(), " of ",
                   coverage.probes_size() + coverage.probes_never_reached_size(), " probes reached.\n");
   if (campaign.has_canary()) absl::StrAppend(&text, "\n", Plain(campaign.canary().explanation()), "\n");
   for (const std::string& note : campaign.notes()) absl::StrAppend(&text, "\n- ", Plain(note), "\n");

@@ -4,7 +4,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "harness/check/catalogue.h"
-#include "harness/check/inventory.h"
+#include "harness/check/leftovers_judge.h"
 
 namespace holdfast::check {
 namespace {
@@ -74,7 +74,7 @@ TEST(InventoryOfGenerations, AMissingLiveGenerationIsNamedBeforeTheOneThatIsLeft
   inspection.quiet = true;
   inspection.replicas.emplace_back().strays = {"generations/9"};
   inspection.replicas.back().missing_generation = 10;
-  Inventory inventory(1);
+  LeftoversJudge inventory(1);
   inventory.OnInspection(inspection, {}, {});
   ASSERT_EQ(inventory.violations().size(), 1U);
   EXPECT_THAT(inventory.violations().front().summary, testing::StartsWith("the live generation 10 of "));

@@ -6,7 +6,7 @@
 
 #include "harness/check/consumer_judge.h"
 #include "harness/check/contents_judge.h"
-#include "harness/check/inventory.h"
+#include "harness/check/leftovers_judge.h"
 #include "harness/check/linearizability_judge.h"
 #include "harness/check/old_reads_judge.h"
 #include "harness/check/one_moment_judge.h"
@@ -37,7 +37,7 @@ JudgePanel::JudgePanel(const Options& options) {
   Seat<SnapshotsOnDisk>(SnapshotsOnDisk::Options{.tablets_per_table = options.tablets_per_table,
                                                  .complete_waits_for_majority = options.complete_waits_for_majority,
                                                  .in_replicas = options.snapshots_in_replicas});
-  Seat<Inventory>(options.tablets_per_table);
+  Seat<LeftoversJudge>(options.tablets_per_table);
   Seat<CatalogueJudge>(CatalogueOptions{options.tables, options.tablets_change, options.is_undisturbed});
   if (options.has_schedules) Seat<ScheduleJudge>(options.schedule_delay_us_max);
   Seat<ReplyOrderJudge>();

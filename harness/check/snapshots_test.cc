@@ -4,7 +4,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "harness/check/inventory.h"
+#include "harness/check/leftovers_judge.h"
 #include "harness/check/testing/model_replica.h"
 
 namespace holdfast::check {
@@ -36,7 +36,7 @@ class SnapshotsTest : public ::testing::Test {
   CatalogueWindows windows_;
   Inspection inspection_;
   SnapshotsOnDisk snapshots_{{.tablets_per_table = 2, .complete_waits_for_majority = false}};
-  Inventory inventory_{2};
+  LeftoversJudge inventory_{2};
 };
 
 TEST_F(SnapshotsTest, AcceptsSnapshotsThatStayAsTheyAre) {
@@ -162,7 +162,7 @@ TEST_F(SnapshotsTest, InventoryRejectsWhatADeletedOrFailedSnapshotLeaves) {
   EXPECT_THAT(inventory_.violations(), SizeIs(3));  // one for each replica
   windows_.snapshots[5].deleted_seen = history::kPending;
   windows_.snapshots[5].failed_seen = 90;
-  Inventory failed(2);
+  LeftoversJudge failed(2);
   failed.OnInspection(inspection_, {}, windows_);
   EXPECT_THAT(failed.violations(), SizeIs(3));
 }
@@ -193,10 +193,10 @@ TEST_F(SnapshotsTest, InventoryRejectsSnapshotsOfOtherTablesOfRefusedCreatesAndO
   CheckInventory();
   ASSERT_THAT(inventory_.violations(), SizeIs(1));
   EXPECT_THAT(TextOf(inventory_.violations()), HasSubstr("does not cover table 0"));
-  Inventory refused(2);
+  LeftoversJudge refused(2);
   refused.OnInspection(inspection_, {}, {});
   EXPECT_THAT(refused.violations(), SizeIs(1));
-  Inventory nameless(2);
+  LeftoversJudge nameless(2);
   inspection_.replicas[0].snapshots[0].snapshot.reset();
   nameless.OnInspection(inspection_, {}, windows_);
   EXPECT_THAT(nameless.violations(), SizeIs(1));

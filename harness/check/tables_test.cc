@@ -8,8 +8,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "harness/check/catalogue.h"
-#include "harness/check/inventory.h"
 #include "harness/check/ledger.h"
+#include "harness/check/leftovers_judge.h"
 #include "harness/check/liveness.h"
 #include "harness/check/replica_agreement.h"
 #include "harness/check/snapshots.h"
@@ -317,7 +317,7 @@ class DroppedTableTest : public ::testing::Test {
     inspection_.quiet = true;
   }
   std::string InventoryFinds() {
-    Inventory inventory(1);
+    LeftoversJudge inventory(1);
     inventory.OnInspection(inspection_, {}, windows_);
     return TextOf(inventory.violations());
   }

@@ -1,3 +1,5 @@
+add_subdirectory(disk)
+
 holdfast_proto(holdfast_process_proto FILES ledger.proto server_config.proto COLD DEPS holdfast_plan_proto)
 
 # What both the harness and the chaos build of the server use.

@@ -20,7 +20,7 @@
 #include "absl/status/statusor.h"
 #include "faults/disk_fault.h"
 #include "faults/disk_rot.h"
-#include "harness/disk/model.h"
+#include "harness/process/disk/model.h"
 #include "harness/process/node_process.h"
 
 namespace holdfast::process {
@@ -31,7 +31,7 @@ class MountedDisk {
     std::string disk_binary;  // the program holdfast-disk
     disk::Model model = disk::Model::kExt4;
     std::string mark = {};  // in the environment of every process of the run; may be empty
-    // See harness/disk/armed_faults.h.
+    // See harness/process/disk/armed_faults.h.
     std::vector<std::pair<faults::PathClass, std::string>> patterns = {};
     std::vector<pid_t> spared = {};
   };

@@ -33,9 +33,9 @@
 #include <sstream>
 #include <string>
 
-#include "harness/disk/mirror.h"
+#include "harness/process/disk/mirror.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 namespace {
 
 using Outcome = std::optional<uint64_t>;
@@ -98,7 +98,7 @@ void Serve(const std::string& model, const std::string& directory, const std::st
 }
 
 }  // namespace
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
 int main(int argc, char** argv) {
   if (argc != 3) {
@@ -120,7 +120,7 @@ int main(int argc, char** argv) {
     std::filesystem::remove_all(removed);
     std::filesystem::create_directory(removed);
     std::filesystem::permissions(removed, std::filesystem::perms::owner_all);
-    holdfast::disk::Serve(argv[1], directory, removed);
+    holdfast::process::disk::Serve(argv[1], directory, removed);
     std::filesystem::remove_all(removed);
     return 0;
   } catch (const std::exception& error) {

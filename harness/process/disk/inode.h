@@ -1,7 +1,7 @@
 // A file or directory of a mirrored directory, as long as the kernel knows it or a loss of power might change it.
 
-#ifndef HARNESS_DISK_INODE_H_
-#define HARNESS_DISK_INODE_H_
+#ifndef HARNESS_PROCESS_DISK_INODE_H_
+#define HARNESS_PROCESS_DISK_INODE_H_
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -14,9 +14,9 @@
 #include <mutex>
 #include <string>
 
-#include "harness/disk/unsynced_data.h"
+#include "harness/process/disk/unsynced_data.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 struct Inode {
   Inode(int file, uint64_t number) : file(file), number(number) {}
@@ -48,6 +48,6 @@ struct Inode {
 
 using InodePtr = std::shared_ptr<Inode>;
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_INODE_H_
+#endif  // HARNESS_PROCESS_DISK_INODE_H_

@@ -1,4 +1,4 @@
-#include "harness/disk/unsynced_data.h"
+#include "harness/process/disk/unsynced_data.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,7 +9,7 @@
 
 #include "sut/base/prng.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 namespace {
 
 constexpr uint64_t kBlockBytes = 4096;
@@ -109,4 +109,4 @@ int UnsyncedData::LosePower(int file, uint64_t draw, Tearing tearing) {
   return 0;
 }
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk

@@ -5,8 +5,8 @@
 //
 // Outside of quiet it judges nothing: leftovers are legal while an operation runs or a node is down.
 
-#ifndef HARNESS_CHECK_INVENTORY_H_
-#define HARNESS_CHECK_INVENTORY_H_
+#ifndef HARNESS_CHECK_LEFTOVERS_JUDGE_H_
+#define HARNESS_CHECK_LEFTOVERS_JUDGE_H_
 
 #include <cstdint>
 #include <vector>
@@ -18,9 +18,9 @@
 
 namespace holdfast::check {
 
-class Inventory final : public Judge {
+class LeftoversJudge final : public Judge {
  public:
-  explicit Inventory(uint32_t tablets_per_table) : Judge("inventory"), tablets_per_table_(tablets_per_table) {}
+  explicit LeftoversJudge(uint32_t tablets_per_table) : Judge("inventory"), tablets_per_table_(tablets_per_table) {}
 
   void OnInspection(const Inspection& inspection, const InspectionDigest& digest,
                     const CatalogueWindows& windows) override;
@@ -35,4 +35,4 @@ class Inventory final : public Judge {
 
 }  // namespace holdfast::check
 
-#endif  // HARNESS_CHECK_INVENTORY_H_
+#endif  // HARNESS_CHECK_LEFTOVERS_JUDGE_H_

@@ -7,8 +7,8 @@
 //
 // Thread rule: Mount, LosePower and the destructor belong to one thread; requests of the kernel come on others.
 
-#ifndef HARNESS_DISK_MIRROR_H_
-#define HARNESS_DISK_MIRROR_H_
+#ifndef HARNESS_PROCESS_DISK_MIRROR_H_
+#define HARNESS_PROCESS_DISK_MIRROR_H_
 
 #include <condition_variable>
 #include <cstdint>
@@ -19,13 +19,13 @@
 #include <thread>
 #include <unordered_map>
 
-#include "harness/disk/armed_faults.h"
-#include "harness/disk/inode.h"
-#include "harness/disk/unsynced_names.h"
+#include "harness/process/disk/armed_faults.h"
+#include "harness/process/disk/inode.h"
+#include "harness/process/disk/unsynced_names.h"
 
 struct fuse_session;
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 class Mirror {
  public:
@@ -101,6 +101,6 @@ class Mirror {
   ArmedFaults armed_;
 };
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_MIRROR_H_
+#endif  // HARNESS_PROCESS_DISK_MIRROR_H_

@@ -10,8 +10,8 @@
 // What is removed or replaced moves to a directory of its own, from which it can come back until its removal is
 // durable. Thread rule: the owner locks. Methods that return an int return 0 or an errno.
 
-#ifndef HARNESS_DISK_UNSYNCED_NAMES_H_
-#define HARNESS_DISK_UNSYNCED_NAMES_H_
+#ifndef HARNESS_PROCESS_DISK_UNSYNCED_NAMES_H_
+#define HARNESS_PROCESS_DISK_UNSYNCED_NAMES_H_
 
 #include <chrono>
 #include <cstdint>
@@ -20,10 +20,10 @@
 #include <vector>
 
 #include "faults/name_changes.h"
-#include "harness/disk/inode.h"
-#include "harness/disk/model.h"
+#include "harness/process/disk/inode.h"
+#include "harness/process/disk/model.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 class UnsyncedNames {
  public:
@@ -78,6 +78,6 @@ class UnsyncedNames {
   std::deque<Change> changes_;
 };
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_UNSYNCED_NAMES_H_
+#endif  // HARNESS_PROCESS_DISK_UNSYNCED_NAMES_H_

@@ -1,4 +1,4 @@
-#include "harness/disk/armed_faults.h"
+#include "harness/process/disk/armed_faults.h"
 
 #include <fnmatch.h>
 #include <unistd.h>
@@ -10,7 +10,7 @@
 
 #include "sut/base/prng.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 namespace {
 
 // Returns the process that a field of the thread's status names, or 0.
@@ -136,4 +136,4 @@ void ArmedFaults::Misdirect(faults::PathClass path_class, std::string_view bytes
       << bytes.substr(0, victim.bytes - offset);
 }
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk

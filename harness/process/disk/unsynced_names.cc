@@ -1,4 +1,4 @@
-#include "harness/disk/unsynced_names.h"
+#include "harness/process/disk/unsynced_names.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 
 #include "sut/base/prng.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 namespace {
 
 constexpr std::chrono::seconds kDurableAfter{30};
@@ -197,4 +197,4 @@ int UnsyncedNames::Undo(const Change& change) const {
   return Move(removed_, away, last.directory->file, last.name);
 }
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk

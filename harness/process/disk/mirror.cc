@@ -1,6 +1,6 @@
 #define FUSE_USE_VERSION 312
 
-#include "harness/disk/mirror.h"
+#include "harness/process/disk/mirror.h"
 
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
@@ -17,10 +17,10 @@
 #include <utility>
 #include <vector>
 
-#include "harness/disk/requests.h"
+#include "harness/process/disk/requests.h"
 #include "sut/base/prng.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 namespace {
 
 int OpenFolder(const std::string& path, int flags) {
@@ -217,4 +217,4 @@ void Mirror::KeepUnsynced(const InodePtr& inode) {
   unsynced_[inode->number] = inode;
 }
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk

@@ -1,4 +1,4 @@
-#include "harness/check/inventory.h"
+#include "harness/check/leftovers_judge.h"
 
 #include <algorithm>
 #include <string>
@@ -14,7 +14,8 @@ constexpr size_t kStraysShown = 8;
 
 }  // namespace
 
-void Inventory::OnInspection(const Inspection& inspection, const InspectionDigest&, const CatalogueWindows& windows) {
+void LeftoversJudge::OnInspection(const Inspection& inspection, const InspectionDigest&,
+                                  const CatalogueWindows& windows) {
   if (!inspection.quiet) return;
   ++inputs_;
   CheckDropped(inspection, windows);
@@ -44,7 +45,7 @@ void Inventory::OnInspection(const Inspection& inspection, const InspectionDiges
   }
 }
 
-void Inventory::CheckDropped(const Inspection& inspection, const CatalogueWindows& windows) {
+void LeftoversJudge::CheckDropped(const Inspection& inspection, const CatalogueWindows& windows) {
   const auto gone = [&](const ReplicaName& replica) {
     if (replica.tablet == kMasterObject) return false;
     const auto table = windows.tables.find(replica.tablet / tablets_per_table_);
@@ -86,8 +87,8 @@ void Inventory::CheckDropped(const Inspection& inspection, const CatalogueWindow
   }
 }
 
-void Inventory::CheckSnapshot(const Inspection& inspection, const ReplicaInspection& replica,
-                              const SnapshotOnDisk& found, const CatalogueWindows& windows) {
+void LeftoversJudge::CheckSnapshot(const Inspection& inspection, const ReplicaInspection& replica,
+                                   const SnapshotOnDisk& found, const CatalogueWindows& windows) {
   const auto report = [&](const std::string& what, const std::string& why) {
     log_.Add(ReplicaKey("directory", replica.replica, found.snapshot.value_or(0)), "I4",
              absl::StrCat("the directory of ", what, " is left on node ", replica.replica.node, ", ",

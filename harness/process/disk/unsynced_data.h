@@ -9,15 +9,15 @@
 //
 // Thread rule: the owner locks.
 
-#ifndef HARNESS_DISK_UNSYNCED_DATA_H_
-#define HARNESS_DISK_UNSYNCED_DATA_H_
+#ifndef HARNESS_PROCESS_DISK_UNSYNCED_DATA_H_
+#define HARNESS_PROCESS_DISK_UNSYNCED_DATA_H_
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 class UnsyncedData {
  public:
@@ -56,6 +56,6 @@ class UnsyncedData {
   std::map<uint64_t, Block> blocks_;     // by number
 };
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_UNSYNCED_DATA_H_
+#endif  // HARNESS_PROCESS_DISK_UNSYNCED_DATA_H_

@@ -1,11 +1,11 @@
 // The two file systems that a mirrored directory can play.
 
-#ifndef HARNESS_DISK_MODEL_H_
-#define HARNESS_DISK_MODEL_H_
+#ifndef HARNESS_PROCESS_DISK_MODEL_H_
+#define HARNESS_PROCESS_DISK_MODEL_H_
 
 #include <cstdint>
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 enum class Model : uint8_t {
   // For other people's systems, whose maintainers ask first whether a defect shows on a real disk.
@@ -15,6 +15,6 @@ enum class Model : uint8_t {
   kSimulator,
 };
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_MODEL_H_
+#endif  // HARNESS_PROCESS_DISK_MODEL_H_

@@ -1,6 +1,6 @@
 #define FUSE_USE_VERSION 312
 
-#include "harness/disk/requests.h"
+#include "harness/process/disk/requests.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -19,10 +19,10 @@
 #include <string>
 #include <vector>
 
-#include "harness/disk/mirror.h"
+#include "harness/process/disk/mirror.h"
 #include "sut/base/prng.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 namespace {
 
@@ -533,4 +533,4 @@ const fuse_lowlevel_ops& MirrorRequests() {
   return requests;
 }
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk

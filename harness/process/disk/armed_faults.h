@@ -2,8 +2,8 @@
 //
 // Paths count from the directory, without a leading slash. Thread rule: any thread.
 
-#ifndef HARNESS_DISK_ARMED_FAULTS_H_
-#define HARNESS_DISK_ARMED_FAULTS_H_
+#ifndef HARNESS_PROCESS_DISK_ARMED_FAULTS_H_
+#define HARNESS_PROCESS_DISK_ARMED_FAULTS_H_
 
 #include <sys/types.h>
 
@@ -19,9 +19,9 @@
 
 #include "faults/disk_fault_set.h"
 #include "faults/disk_rot.h"
-#include "harness/disk/model.h"
+#include "harness/process/disk/model.h"
 
-namespace holdfast::disk {
+namespace holdfast::process::disk {
 
 class ArmedFaults {
  public:
@@ -65,6 +65,6 @@ class ArmedFaults {
   uint64_t log_latency_us_ = 0;
 };
 
-}  // namespace holdfast::disk
+}  // namespace holdfast::process::disk
 
-#endif  // HARNESS_DISK_ARMED_FAULTS_H_
+#endif  // HARNESS_PROCESS_DISK_ARMED_FAULTS_H_
