@@ -46,8 +46,7 @@ TEST_F(CommandTest, ACampaignWithoutFindingsPassesWithItsSummary) {
 
 TEST_F(CommandTest, CtrlCEndsACampaignWithItsSummary) {
   Command command({"run", "--seed=1", "--plans=1000000"}, directory_);
-  command.WaitFor("campaign: seed 1");
-  poll(nullptr, 0, 1'000);
+  command.WaitFor("new plans: [1-9]");
   command.Interrupt();
   const Ended ended = command.Wait();
   EXPECT_THAT(ended.out, HasSubstr("(interrupted)"));

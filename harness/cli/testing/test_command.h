@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <re2/re2.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -45,9 +46,9 @@ class Command {
     out_ = out[0];
   }
 
-  // Waits until `text` has been written.
-  void WaitFor(const std::string& text) {
-    while (ended_.out.find(text) == std::string::npos && ReadSome()) {
+  // Waits until something has been written that matches.
+  void WaitFor(const RE2& pattern) {
+    while (!RE2::PartialMatch(ended_.out, pattern) && ReadSome()) {
     }
   }
   void Interrupt() const { kill(pid_, SIGINT); }
