@@ -188,6 +188,13 @@ uint64_t ChildProcess::MemoryBytes() const {
   return 0;
 }
 
+std::chrono::nanoseconds ChildProcess::TimeKeptWaiting() const {
+  int64_t running_ns = 0;
+  int64_t waiting_ns = 0;
+  std::ifstream(absl::StrCat("/proc/", pid_, "/schedstat")) >> running_ns >> waiting_ns;
+  return std::chrono::nanoseconds(waiting_ns);
+}
+
 ChildProcess::End ChildProcess::Reap() {
   if (pid_ == 0) return {};
   int status = 0;

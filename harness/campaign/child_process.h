@@ -11,6 +11,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -45,6 +46,8 @@ class ChildProcess {
   void CollectStacks();
   // The memory that the child has to itself, and its share of what it has in common with others. 0 if it is not known.
   uint64_t MemoryBytes() const;
+  // Returns how long the child's first thread has waited for a processor in all. 0 if the kernel does not count that.
+  std::chrono::nanoseconds TimeKeptWaiting() const;
 
   struct End {
     std::string how;                 // "killed by signal 6 (Aborted)"

@@ -30,6 +30,7 @@ struct Lane {
   int tasks_left = 0;
   std::optional<uint64_t> number;
   Clock::time_point deadline;
+  std::chrono::nanoseconds kept_waiting{};  // what the child had when the deadline was last set
 };
 
 TrialReport Crashed(const std::string& checker, const std::string& how, const ChildProcess::End& end) {
@@ -99,6 +100,7 @@ class Pool {
     --lane->tasks_left;
     lane->number = number;
     lane->deadline = Clock::now() + std::chrono::milliseconds(options_.timeout_ms);
+    lane->kept_waiting = lane->child->TimeKeptWaiting();
     lane->child->Ask(*number);
     return absl::OkStatus();
   }
@@ -167,13 +169,21 @@ class Pool {
       if (!report.ParseFromString(*reply)) report = End(lane, "crash", "sent a reply that makes no sense");
     } else if (lane->child->gone()) {
       report = Gone(lane);
-    } else if (Clock::now() >= lane->deadline) {
+    } else if (IsOverdue(lane)) {
       lane->child->CollectStacks();
       report = End(lane, "hang", absl::StrCat("gave no result within ", options_.timeout_ms / 1000, " s of wall time"));
     } else {
       return;
     }
     Finish(lane, std::move(report));
+  }
+
+  // A run does not hang while other programs keep it from the processors.
+  static bool IsOverdue(Lane* lane) {
+    if (Clock::now() < lane->deadline) return false;
+    const std::chrono::nanoseconds kept_waiting = std::max(lane->child->TimeKeptWaiting(), lane->kept_waiting);
+    lane->deadline += kept_waiting - std::exchange(lane->kept_waiting, kept_waiting);
+    return Clock::now() >= lane->deadline;
   }
 
   void Finish(Lane* lane, TrialReport report) {

@@ -22,7 +22,7 @@ namespace holdfast::campaign {
 struct WorkerPoolOptions {
   int jobs = 1;  // children at a time
   int tasks_per_child = 500;
-  int64_t timeout_ms = 60'000;  // of wall time, for one run
+  int64_t timeout_ms = 60'000;  // of wall time for one run, without its waits for a processor
   // The memory of all children together; 0: no limit. Fewer run at a time if they need more, and a run that takes more
   // than half of it by itself is a result, CRASHED.
   uint64_t memory_bytes_max = 0;

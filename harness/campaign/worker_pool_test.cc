@@ -4,13 +4,19 @@
 
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sched.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <ctime>
+#include <fstream>
 #include <map>
 #include <set>
 #include <string>
+#include <thread>
 
 namespace holdfast::campaign {
 namespace {
@@ -68,6 +74,35 @@ TEST(WorkerPoolTest, ARunThatTakesTheMemoryOfAllOthersIsAResult) {
   }
   ASSERT_EQ(numbers.reports.at(2).result().violations_size(), 1);
   EXPECT_EQ(numbers.reports.at(2).result().violations(0).checker(), "memory");
+}
+
+// Computes for so long while another thread takes nine tenths of the processor.
+void ComputeBesideARival(std::chrono::milliseconds time) {
+  cpu_set_t one;
+  CPU_ZERO(&one);
+  CPU_SET(sched_getcpu(), &one);
+  sched_setaffinity(0, sizeof one, &one);
+  const std::jthread rival([](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+    }
+  });
+  setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + 10);
+  for (timespec used{}; std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec) < time;) {
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  }
+}
+
+TEST(WorkerPoolTest, ARunThatIsKeptFromTheProcessorDoesNotHang) {
+  int64_t running_ns = 0, waiting_ns = 0, slices = 0;
+  std::ifstream("/proc/self/schedstat") >> running_ns >> waiting_ns >> slices;
+  if (slices == 0) GTEST_SKIP() << "this kernel does not count the waits for a processor";
+  Numbers numbers(1);
+  const auto work = [](uint64_t number) {
+    ComputeBesideARival(std::chrono::milliseconds(400));
+    return Square(number);
+  };
+  ASSERT_TRUE(numbers.Run({.jobs = 1, .timeout_ms = 3'000}, work).ok());
+  EXPECT_EQ(numbers.reports.at(0).result().verdict(), run::Result::PASS);
 }
 
 TEST(WorkerPoolTest, AChildIsReplacedAfterItsShare) {

@@ -63,7 +63,7 @@ void AddTimeoutOption(CLI::App* command, int64_t* timeout_ms) {
   command
       ->add_option_function<int64_t>(
           "--plan-timeout", [timeout_ms](int64_t seconds) { *timeout_ms = seconds * 1000; },
-          "Seconds of wall time after which a run counts as hung")
+          "Seconds after which a run counts as hung; its waits for a processor are not counted")
       ->check(CLI::Range(1, 86'400))
       ->default_str(absl::StrCat(*timeout_ms / 1000));
 }
