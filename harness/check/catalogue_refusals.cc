@@ -107,7 +107,7 @@ std::optional<std::string> UntrueOutside(const CatalogueOperation& op, const Cat
   }
   for (const auto& [number, restoration] : tracks.restorations) {
     if (restoration.states.latest(kRankOver).event <= op.moment) continue;  // The history has begun anew since.
-    if (restoration.states.earliest(kRankRestoring).event < std::min(made, op.invoke) &&
+    if (restoration.states.earliest(kRankRestoring).event < std::min(made, op.complete) &&
         tracks.MayShareTable(restoration.snapshot, op.snapshot)) {
       return std::nullopt;
     }

@@ -327,6 +327,21 @@ TEST_F(CatalogueTest, ARestoreInBetweenEndsWhatASnapshotGoesBackTo) {
   EXPECT_EQ(Found(), "");
 }
 
+TEST_F(CatalogueTest, ARestoreThatOvertakesARefusedOneExcusesItAndALaterOneDoesNot) {
+  for (const int64_t other_invoke : {14, 21}) {
+    history_.clear();
+    Create(1, 1, 2);
+    List(3, 4, {{1, State::kComplete, 0}});
+    Create(2, 10, 11);
+    for (CatalogueOperation& op : history_) op.keeps_history = true;
+    Refused(CatalogueKind::kRestore, RefusalReason::kOutsideHistory, 2, 12, 20);
+    history_.back().moment = 6;
+    Restore(1, 1, other_invoke, other_invoke + 1);
+    List(30, 31, {{1, State::kComplete, 0}, {2, State::kComplete, 0}}, {{1, State::kRestored, 1}});
+    EXPECT_EQ(Found().empty(), other_invoke < 20) << Found();
+  }
+}
+
 TEST_F(CatalogueTest, BeingDeletedAndDeletedNeedADelete) {
   Create(1, 1, 2);
   Refused(CatalogueKind::kRestore, RefusalReason::kBeingDeleted, 1, 3, 7);
