@@ -1,5 +1,6 @@
 #include "harness/cli/file_limits.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -13,11 +14,12 @@ using Clock = std::chrono::steady_clock;
 
 // The memory of this process without that of its program; 0 if the kernel does not say.
 int64_t AllocatedBytes() {
-  std::FILE* const file = std::fopen("/proc/self/statm", "r");
-  if (file == nullptr) return 0;
+  // The file stays open: to open it takes as long as to judge some dozens of operations.
+  static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  char text[128] = "";
+  if (pread(file, text, sizeof text - 1, 0) <= 0) return 0;
   long long total = 0, resident = 0, shared = 0;
-  const bool read = std::fscanf(file, "%lld %lld %lld", &total, &resident, &shared) == 3;
-  std::fclose(file);
+  const bool read = std::sscanf(text, "%lld %lld %lld", &total, &resident, &shared) == 3;
   return read ? static_cast<int64_t>(resident - shared) * sysconf(_SC_PAGESIZE) : 0;
 }
 

@@ -53,7 +53,7 @@ SetId SetTable::Intern(std::span<const Config> configs) {
   if (configs.size() == 1 && configs[0].extra == 0 && configs[0].mask.Empty()) return PlainSet(configs[0].value);
   uint64_t hash = configs.size();
   for (const Config& config : configs) hash = Mix(hash + HashOf(config));
-  std::vector<SetId>& same_hash = index_[hash];
+  auto& same_hash = index_[hash];
   for (const SetId set : same_hash) {
     const Record& record = records_[set];
     if (std::equal(configs.begin(), configs.end(), pool_.begin() + record.begin,

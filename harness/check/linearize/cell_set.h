@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
 #include "harness/check/linearize/problem.h"
 #include "harness/check/linearize/slot_set.h"
 #include "harness/check/linearize/values.h"
@@ -76,7 +77,7 @@ class SetTable {
   };
   std::vector<Config> pool_;
   std::vector<Record> records_;
-  absl::flat_hash_map<uint64_t, std::vector<SetId>> index_;  // by hash
+  absl::flat_hash_map<uint64_t, absl::InlinedVector<SetId, 4>> index_;  // by hash
 };
 
 // An operation on this cell alone that was called and has not ended.

@@ -50,16 +50,24 @@ void ReadNothingAsStart(Model model, Symbol initial, History* history) {
 std::optional<Symbol> ValueBeforeAllWrites(const History& history) {
   // The first call that can have given a cell a value. Sums and texts that are put together can be anything.
   absl::flat_hash_map<std::tuple<uint32_t, Symbol, Symbol>, int64_t> written;
+  // Most values are written once. The first write of each stands here instead, which takes a fraction of the time.
+  std::vector<const Operation*> first_write(history.symbols.size());
   for (const Operation& op : history.operations) {
     if (op.outcome == Outcome::kFail) continue;
     const bool writes = op.kind == Kind::kPut || op.kind == Kind::kWrite || op.kind == Kind::kCompareAndSet;
     const bool builds = op.kind == Kind::kIncrement || op.kind == Kind::kAppend;
-    if (writes || builds) written.try_emplace({op.object, op.key, writes ? op.value : kUnobserved}, op.invoke);
+    if (writes && op.value < first_write.size() && first_write[op.value] == nullptr) {
+      first_write[op.value] = &op;
+    } else if (writes || builds) {
+      written.try_emplace({op.object, op.key, writes ? op.value : kUnobserved}, op.invoke);
+    }
   }
   std::optional<Symbol> start;
   for (const Operation& op : history.operations) {
     const Symbol seen = SeenBy(op);
     if (seen == kUnobserved || seen == kAbsent || seen == start) continue;
+    const Operation* const first = first_write[seen];
+    if (first != nullptr && first->object == op.object && first->key == op.key && first->invoke < op.complete) continue;
     const auto may_come_from = [&](Symbol value) {
       const auto found = written.find({op.object, op.key, value});
       return found != written.end() && found->second < op.complete;
