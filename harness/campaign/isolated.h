@@ -16,7 +16,7 @@
 namespace holdfast::campaign {
 
 struct IsolatedOptions {
-  int64_t timeout_ms = 60'000;                  // of wall time; then it counts as a hang
+  int64_t timeout_ms = 60'000;                  // as in WorkerPoolOptions; then it counts as a hang
   std::function<bool()> should_stop = nullptr;  // asked several times a second; may be empty
 };
 

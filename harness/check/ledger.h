@@ -70,7 +70,8 @@ class ApplyLedger final : public Judge {
   // The verdict is unknown if anything stays unjudged.
   Opinion OnEnd(const RunRecord& record) override;
 
-  // What could not be judged, in a line for each reason: a verdict of pass needs none. Complete after OnLastInput.
+  // Returns what could not be judged, in a line for each reason. The list is complete after OnLastInput, and a run
+  // passes only if it is empty.
   const std::vector<std::string>& unjudged() const { return unjudged_; }
   // Entries known of a tablet, for reports and for the test of vacuity.
   uint64_t entries(uint32_t tablet) const;

@@ -14,7 +14,7 @@ using Clock = std::chrono::steady_clock;
 
 // The memory of this process without that of its program; 0 if the kernel does not say.
 int64_t AllocatedBytes() {
-  // The file stays open: to open it takes as long as to judge some dozens of operations.
+  // The file stays open, since it is read several times for each history.
   static const int file = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
   char text[128] = "";
   if (pread(file, text, sizeof text - 1, 0) <= 0) return 0;
