@@ -160,7 +160,7 @@ class Replicas:
                 query(node, "SET GLOBAL gtid_slave_pos = %s", [self._positions[n]])
             if n != self._cluster.primary:
                 query(node, f"CHANGE MASTER TO MASTER_HOST = '{primary.host}', MASTER_PORT = {primary.ports['sql']}, MASTER_USER = 'root', "
-                            "MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos, MASTER_DEMOTE_TO_SLAVE = 1")
+                            "MASTER_SSL = 0, MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos, MASTER_DEMOTE_TO_SLAVE = 1")
             if self._positions.pop(n, None) is not None or not self._cluster.gate.was_used:
                 self._lives[n] = life
             if n != self._cluster.primary:
