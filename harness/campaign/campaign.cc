@@ -7,7 +7,9 @@
 #include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/findings/cause.h"
+#include "harness/campaign/findings/finding_text.h"
 #include "harness/campaign/findings/investigation.h"
+#include "harness/campaign/search/avoidance.h"
 #include "harness/campaign/search/known_plans.h"
 #include "harness/campaign/tally.h"
 #include "harness/plan/validate.h"
@@ -255,7 +257,8 @@ absl::Status RunningCampaign::RunNewPlans() {
                  .judged = judged_above_,
                  .duration = TimeLeft(),
                  .done = [&](uint64_t number, const TrialReport& report) { TakeReport(plans, number, report); },
-                 .go_on = [this] { return GoOn(); }});
+                 .go_on = [this] { return GoOn(); },
+                 .steering = [this] { return SteeringOf(state_, Context()); }});
   CountTime();
   SettlePending();
   if (!status.ok()) return status;
@@ -346,7 +349,8 @@ Options RunningCampaign::Investigation() const {
 }
 
 void RunningCampaign::TakeFinding(PendingFinding pending) {
-  if (Defers() && CountAlike(pending)) return;
+  NoteResembled(AsFound(pending), &state_);
+  if (Defers() && CountAlike(pending)) return RemoveEvidenceOfRun(pending.result());
   *state_.add_pending() = std::move(pending);
   // From here on, neither a death of this process nor a full disk loses the finding.
   Note(std::string(Save().message()));
@@ -380,6 +384,7 @@ void RunningCampaign::PlanInvestigations() {
 void RunningCampaign::KeepAsFound(PendingFinding* pending) {
   if (!pending->folder().empty() || !folder_->HasRoom()) return;
   pending->set_folder(folder_->WriteFinding(AsFound(*pending), "found").value_or(""));
+  if (!pending->folder().empty()) RemoveEvidenceOfRun(pending->result());
   Save().IgnoreError();
   Publish();
 }
@@ -388,7 +393,10 @@ void RunningCampaign::SettlePending() {
   // Nobody goes on with a campaign in a passing folder, so its findings are written now, though not made smaller.
   while (state_.pending_size() > 0 && broken_.ok() && (!options_.ShouldStop() || !folder_->is_kept())) {
     const Clock::time_point start = Clock::now();
-    const PendingFinding pending = state_.pending(0);
+    PendingFinding pending = state_.pending(0);
+    if (!pending.folder().empty()) {
+      pending.mutable_result()->set_evidence(EvidenceIn(PathIn(folder_->path(), pending.folder())));
+    }
     Settle(pending);
     state_.set_findings_ms(state_.findings_ms() + Milliseconds(Clock::now() - start));
     if (!broken_.ok()) return;
@@ -407,6 +415,10 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
     // Minimising takes its time, and until then somebody may want to see the plan.
     KeepAsFound(state_.mutable_pending(0));
   }
+  // Nobody needs another script of a defect that the user has listed.
+  const KnownCause* const listed = options_.known.FindAll(ResembledNames(AsFound(pending)));
+  if (listed != nullptr && !KnownCauses::IsExpired(*listed, Context().today))
+    return JoinCause(pending, AsFound(pending));
   const absl::StatusOr<Finding> finding = InvestigateRun(pending, Investigation());
   if (finding.ok()) return JoinCause(pending, *finding);
   broken_ = finding.status();
@@ -428,15 +440,18 @@ void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& fi
     }
     cause = AddCause(pending, finding, &state_);
     cause->set_reports(1);
+    NoteNeededCommand(finding, cause->cause().id(), options_.system->capabilities(), &state_);
     return WriteFolder(finding, cause);
   }
   CountPlan(pending, cause);
   AddMarks(marks, cause);
   for (const std::string& folder : JoinSameCauses(marks.front(), cause, &state_)) folder_->Remove(folder);
-  const bool is_better =
+  const bool is_smaller =
       finding.is_minimal &&
       (!cause->cause().is_minimal() || finding.minimal.plan().steps_size() < cause->minimal().plan().steps_size());
-  if (!is_better) return;
+  // A script is worth more than a small plan.
+  const bool has_script = finding.shown.runs > 0;
+  if (has_script == (cause->cause().script_runs() > 0) ? !is_smaller : !has_script) return;
   const std::string old_folder = cause->cause().folder();
   SetExample(finding, cause);
   WriteFolder(finding, cause);

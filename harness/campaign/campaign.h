@@ -3,7 +3,7 @@
 //
 // Contract: a failing run is in the folder's state before anything else is done with it, and leaves the state only as a
 // part of a cause; this holds on a full disk too. Which plans run depends on the settings alone, whatever was
-// interrupted, unless the campaign is guided.
+// interrupted, unless the campaign is guided or avoids defects (search/avoidance.h).
 //
 // In the simulator a finding is investigated at once, which takes seconds. In real processes it takes minutes. Findings
 // wait there until half of the time that was left is over, so that the first ones do not keep the campaign from finding

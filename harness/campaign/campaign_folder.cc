@@ -211,6 +211,11 @@ std::string CampaignFolder::MakeRoom(const Campaign& campaign) {
       continue;
     }
     for (const char* name : {"history.jsonl", "timeline.txt", "plan.textproto"}) add(folder / name, cause->second);
+    add(fs::path(EvidenceIn(folder)) / "backup.tar.gz", cause->second);
+  }
+  // These findings still wait for their investigation, which needs no backup.
+  for (const fs::path& folder : EntriesOf(fs::path(path_) / "found")) {
+    add(fs::path(EvidenceIn(folder)) / "backup.tar.gz", RankOf(Cause::NEW));
   }
   std::sort(files.begin(), files.end(),
             [](const File& a, const File& b) { return a.rank != b.rank ? a.rank < b.rank : a.written < b.written; });
@@ -223,7 +228,7 @@ std::string CampaignFolder::MakeRoom(const Campaign& campaign) {
   if (deleted == 0) return "";
   return absl::StrCat(
       "The folder reached its limit of ", options_.bytes_max >> 20, " MiB: ", deleted,
-      " histories and undecided plans were deleted, the oldest first. Every cause can still be replayed.");
+      " histories, backups and undecided plans were deleted, the oldest first. Every cause can still be replayed.");
 }
 
 }  // namespace holdfast::campaign

@@ -63,9 +63,9 @@ class CampaignFolder {
   void Remove(const std::string& relative);
   // Returns whether the disk has room for a finding.
   bool HasRoom() const;
-  // Deletes files until the folder is within its limit: first undecided plans, then the histories of findings, and
-  // those of causes that are gone first. What replays a cause is never deleted. Returns what was deleted, in words;
-  // empty if nothing was.
+  // Deletes files until the folder is within its limit: first undecided plans, then the histories and backups of
+  // findings, and those of causes that are gone first. What replays a cause is never deleted. Returns what was deleted,
+  // in words; empty if nothing was.
   std::string MakeRoom(const Campaign& campaign);
 
  private:

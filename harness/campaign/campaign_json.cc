@@ -75,4 +75,12 @@ absl::StatusOr<Campaign> ParseCampaignJson(const std::string& text, const std::s
   return campaign;
 }
 
+int64_t CommandPairsMet(const Coverage& coverage) {
+  int64_t met = 0;
+  for (const Coverage::Command& command : coverage.commands()) {
+    for (const double times : command.times()) met += times > 0 ? 1 : 0;
+  }
+  return met;
+}
+
 }  // namespace holdfast::campaign

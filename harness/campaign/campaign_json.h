@@ -25,6 +25,9 @@ Night NightOf(const Campaign& campaign);
 // a newer version.
 absl::StatusOr<Campaign> ParseCampaignJson(const std::string& text, const std::string& file);
 
+// Returns how many pairs of a native command and a phase were met.
+int64_t CommandPairsMet(const Coverage& coverage);
+
 }  // namespace holdfast::campaign
 
 #endif  // HARNESS_CAMPAIGN_CAMPAIGN_JSON_H_

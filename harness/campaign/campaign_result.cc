@@ -13,6 +13,7 @@
 #include "harness/campaign/campaign_json.h"
 #include "harness/campaign/options.h"
 #include "harness/campaign/output/summary_text.h"
+#include "harness/campaign/search/avoidance.h"
 #include "harness/campaign/tally.h"
 
 namespace holdfast::campaign {
@@ -73,7 +74,8 @@ void AddPart(const StoredCampaign& state, Campaign* campaign) {
   uint64_t plans = state.next();
   for (const uint64_t number : state.judged_above()) plans = std::max(plans, number + 1);
   // A guided campaign learns anew when it goes on, so no command runs the same plans.
-  const bool repeats = plans > 0 && !(settings.guided() && campaign->resumed() > 0);
+  // Nor does any command choose the same native commands, since those depend on the results.
+  const bool repeats = plans > 0 && !(settings.guided() && campaign->resumed() > 0) && state.tally().commands().empty();
   if (repeats) part->set_command(RepeatCommand(settings, plans));
   campaign->set_command(part->command());
 }
@@ -96,6 +98,7 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
   campaign.clear_notes();
   for (const std::string& reason : shortcomings) campaign.add_notes(reason);
   for (const std::string& reason : state.tally().unknown_reasons()) campaign.add_notes("not decided: " + reason);
+  if (const std::string avoided = AvoidanceText(state, context); !avoided.empty()) campaign.add_notes(avoided);
   const Tally& tally = state.tally();
   const std::map<std::string, uint64_t> documented(tally.documented().begin(), tally.documented().end());
   for (const auto& [what, times] : documented) {

@@ -26,6 +26,8 @@ Finding FindingIn(const CampaignPart& part, const StoredCause& cause) {
   finding.result.set_history_jsonl(ReadText(folder / "history.jsonl").value_or(""));
   finding.result.set_timeline(ReadText(folder / "timeline.txt").value_or(""));
   finding.shown.script = ReadText(folder / "defect.sh").value_or("");
+  finding.shown.report = ReadText(folder / "report.md").value_or("");
+  finding.result.set_evidence(EvidenceIn(folder));
   const std::string file = (folder / "plan.textproto").string();
   if (auto parsed = plan::ParsePlan(ReadText(file).value_or(""), file); parsed.ok()) finding.plan = parsed->plan;
   return finding;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "harness/campaign/output/backup_verdict.h"
 #include "harness/campaign/trial.h"
+#include "harness/plan/command_phases.h"
 #include "harness/run/coverage.h"
 #include "harness/run/drill/drill_tally.h"
 #include "harness/run/recovery/recovery.h"
@@ -40,6 +41,7 @@ void AddObserved(const Observed& from, Tally* total) {
   AddCounters(from.counters(), total->mutable_counters());
   AddCounts(from.probes(), total->mutable_probes());
   AddCounts(from.cells(), total->mutable_cells());
+  AddCounts(from.commands(), total->mutable_commands());
   AddCounts(from.refused(), total->mutable_refused());
   AddCounts(from.documented(), total->mutable_documented());
   if (from.has_drill()) run::AddDrillTally(from.drill(), total->mutable_drill());
@@ -96,6 +98,18 @@ void PublishCoverage(const Tally& tally, Coverage* coverage) {
     probe->set_times(static_cast<double>(hits));
   }
   *coverage->mutable_not_watched() = tally.not_watched();
+}
+
+void PublishCommands(const Tally& tally, Coverage* coverage) {
+  coverage->clear_commands();
+  *coverage->mutable_command_phases() = tally.command_phases();
+  for (const std::string& name : tally.command_names()) {
+    Coverage::Command* const command = coverage->add_commands();
+    command->set_name(name);
+    for (const std::string& phase : tally.command_phases()) {
+      command->add_times(static_cast<double>(CountOf(tally.commands(), plan::PairName(phase, name))));
+    }
+  }
 }
 
 void PublishRecoveries(const Tally& tally, Campaign* campaign) {
@@ -181,11 +195,18 @@ void SetSystem(const plan::Capabilities& system, Tally* tally) {
   tally->clear_faults();
   for (const run::Phase phase : run::PhasesOf(system)) tally->add_phases(std::string(run::PhaseName(phase)));
   for (const std::string& fault : run::FaultNamesOf(system)) tally->add_faults(fault);
+  if (system.can(plan::Ability::kDrills)) return;
+  const std::vector<std::string> names = plan::CommandNames(system);
+  const std::vector<std::string> phases = plan::CommandPhases(system);
+  *tally->mutable_command_names() = {names.begin(), names.end()};
+  *tally->mutable_command_phases() = {phases.begin(), phases.end()};
 }
 
 void AddTally(const Tally& tally, Tally* total) {
   if (total->phases().empty()) *total->mutable_phases() = tally.phases();
   if (total->faults().empty()) *total->mutable_faults() = tally.faults();
+  if (total->command_names().empty()) *total->mutable_command_names() = tally.command_names();
+  if (total->command_phases().empty()) *total->mutable_command_phases() = tally.command_phases();
   AddObserved(tally, total);
   AddCounts(tally.silent_judges(), total->mutable_silent_judges());
   for (const Tally::Profile& from : tally.profiles()) {
@@ -230,6 +251,7 @@ void PublishTally(const Tally& tally, Campaign* campaign) {
   self_checked->set_name("plans run twice for the self-check");
   self_checked->set_times(static_cast<double>(tally.self_checked()));
   PublishCoverage(tally, campaign->mutable_coverage());
+  PublishCommands(tally, campaign->mutable_coverage());
   PublishRecoveries(tally, campaign);
   if (tally.has_drill()) *campaign->mutable_backups() = BackupsOf(tally.drill());
   PublishProfiles(tally, campaign);

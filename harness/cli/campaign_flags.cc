@@ -142,8 +142,11 @@ void GroupCampaignFlags(CLI::App* command) {
 
 void AddKnownOption(CLI::App* command, std::string* file) {
   command
-      ->add_option("--known", *file, "Causes that do not fail the run, each with a reason, a link and an expiry date")
-      ->type_name("FILE");
+      ->add_option(
+          "--known", *file,
+          "Causes that do not fail the run: a file with a reason, a link and an expiry date for each, or the names of "
+          "shipped defects with commas between them, or all")
+      ->type_name("FILE|NAMES");
 }
 
 void AddCampaignFlags(CLI::App* command, CampaignFlags* flags) {
@@ -225,7 +228,8 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
 }
 
 absl::StatusOr<campaign::KnownCauses> LoadKnownCauses(const std::string& file) {
-  return file.empty() ? campaign::KnownCauses() : campaign::KnownCauses::Load(file);
+  if (file.empty()) return campaign::KnownCauses();
+  return IsListOfNames(file) ? campaign::KnownCauses::OfShippedDefects(file) : campaign::KnownCauses::Load(file);
 }
 
 campaign::FolderOptions FolderOptionsOf(uint64_t disk_mib) {

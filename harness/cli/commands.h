@@ -26,6 +26,7 @@ void AddRecipesCommand(CLI::App& app, int* exit_code);
 void AddReplayCommand(CLI::App& app, int* exit_code);
 void AddReportCommand(CLI::App& app, int* exit_code);
 void AddRunCommand(CLI::App& app, int* exit_code);
+void AddScriptCommand(CLI::App& app, int* exit_code);
 void AddSystemsCommand(CLI::App& app, int* exit_code);
 
 void AddHuntCommand(CLI::App* bugs, int* exit_code);

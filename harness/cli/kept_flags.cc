@@ -17,6 +17,11 @@ bool IsKept(const std::string& name) {
 
 }  // namespace
 
+bool IsListOfNames(const std::string& value) {
+  std::error_code error;
+  return value.find_first_of("/.") == std::string::npos && !std::filesystem::exists(value, error);
+}
+
 void KeepFlags(const CLI::App& command, campaign::Settings* settings) {
   for (const CLI::Option* option : command.get_options()) {
     if (option->count() == 0 || !IsKept(option->get_name())) continue;
@@ -26,7 +31,8 @@ void KeepFlags(const CLI::App& command, campaign::Settings* settings) {
     const bool is_path = type.starts_with("FILE") || type.starts_with("DIR");
     for (const std::string& value : option->results()) {
       std::error_code error;
-      flag->add_values(is_path ? std::filesystem::absolute(value, error).string() : value);
+      const bool is_names = type.ends_with("NAMES") && IsListOfNames(value);
+      flag->add_values(is_path && !is_names ? std::filesystem::absolute(value, error).string() : value);
     }
   }
 }

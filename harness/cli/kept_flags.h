@@ -18,6 +18,9 @@ void KeepFlags(const CLI::App& command, campaign::Settings* settings);
 // REQUIRES: called from the callback of the command, before it reads its flags.
 void GiveKeptFlags(CLI::App* command);
 
+// Returns how the value of a flag of the type FILE|NAMES is meant.
+bool IsListOfNames(const std::string& value);
+
 }  // namespace holdfast::cli
 
 #endif  // HARNESS_CLI_KEPT_FLAGS_H_

@@ -66,6 +66,7 @@ int Main(int argc, char** argv) {
   AddExplainCommand(app, &exit_code);
   AddDebugCommand(app, &exit_code);
   AddMinimizeCommand(app, &exit_code);
+  AddScriptCommand(app, &exit_code);
   AddEnumerateCommand(app, &exit_code);
   AddPlanCommand(app, &exit_code);
   AddBugsCommand(app, &exit_code);

@@ -19,6 +19,7 @@
 #include "harness/cli/load_trial.h"
 #include "harness/cli/stop_signal.h"
 #include "harness/cli/terminal.h"
+#include "harness/run/violation_record.h"
 
 namespace holdfast::cli {
 namespace {
@@ -65,6 +66,31 @@ ExitCode ConcludeFinding(const std::vector<run::Result>& results, const LoadedTr
   return all > 0 && again == all ? kExitFinding : all > 0 && passed == all ? kExitPass : kExitInconclusive;
 }
 
+// Restores the backup that the finding has kept, if it has one. Returns whether that shows the finding again. A backup
+// that other programs have made says nothing of these.
+absl::StatusOr<bool> ShowsInKeptBackup(const LoadedTrial& loaded, const FindingRecord& record) {
+  const std::string checker = record.violations().empty() ? "" : record.violations(0).checker();
+  if (checker != "restore" && checker != "namespaces") return false;
+  const absl::StatusOr<RestoredEvidence> restored =
+      loaded.system.get()->RestoreEvidence(loaded.trial.plan(), campaign::EvidenceIn(loaded.path));
+  if (absl::IsNotFound(restored.status())) return false;
+  if (!restored.ok()) return restored.status();
+  const std::optional<check::Violation>& violation = restored->violation;
+  if (!violation) {
+    absl::PrintF("kept backup: its restore shows nothing wrong now\n");
+    return false;
+  }
+  run::Result result;
+  result.set_verdict(run::Result::FAIL);
+  *result.add_violations() = run::ToRecord(*violation);
+  const bool is_same = ShowsAgain(result, record);
+  absl::PrintF("kept backup: its restore %s%s\n%s", is_same ? "shows the finding again" : "fails in another way",
+               restored->is_same_version ? "" : "; other versions have made it, so only the replays decide",
+               campaign::ViolationsText(result));
+  std::fflush(stdout);
+  return is_same && restored->is_same_version;
+}
+
 // Each run of a plan comes to the same, or else that is a finding.
 ExitCode ConcludeReplays(const std::vector<run::Result>& results) {
   if (results.empty()) return kExitInconclusive;
@@ -90,6 +116,9 @@ class PlanRun {
     if (is_replay_of_finding) CompareBuilds(*loaded_.record);
     const plan::Capabilities& system = options_.system->capabilities();
     if (!system.tools.empty()) absl::PrintF("system: %s\n", plan::VersionsText(system));
+    const absl::StatusOr<bool> is_in_backup =
+        is_replay_of_finding ? ShowsInKeptBackup(loaded_, *loaded_.record) : false;
+    if (!is_in_backup.ok()) return Fail(is_in_backup.status());
     campaign::Trial trial = loaded_.trial;
     if (runs_.seed) trial.mutable_plan()->set_seed(*runs_.seed);
     if (!runs_.is_replay && !IsProcesses(loaded_.system_flags)) {
@@ -105,7 +134,10 @@ class PlanRun {
         options_);
     if (!status.ok()) return Fail(status);
     if (!broken_.ok()) return Fail(broken_);
-    if (is_replay_of_finding) return ConcludeFinding(results_, loaded_);
+    if (is_replay_of_finding) {
+      const ExitCode of_replays = ConcludeFinding(results_, loaded_);
+      return *is_in_backup ? kExitFinding : of_replays;
+    }
     // Real servers never run a plan in the same way twice.
     if (runs_.is_replay && !IsProcesses(loaded_.system_flags)) return ConcludeReplays(results_);
     return results_.empty() ? kExitInconclusive : code_;
@@ -125,6 +157,7 @@ class PlanRun {
     code_ = Graver(code_, ExitCodeOf(result.verdict()));
     const bool tested_all = result.idle_steps().empty() && result.refused().empty();
     if (runs_.is_strict && !tested_all) code_ = Graver(code_, kExitInconclusive);
+    if (runs_.is_replay) campaign::RemoveEvidenceOfRun(result);
     if (runs_.is_replay || !campaign::IsFailure(result)) return true;
     const std::string found_by = absl::StrCat("plan ", loaded_.path, " with seed ", ran.plan().seed());
     const absl::StatusOr<std::string> text =

@@ -81,6 +81,15 @@ class ClusterObserver {
   virtual void OnCatalogueEntry(const check::CatalogueEntry& /*entry*/) {}
 };
 
+// What a run that has failed knows beyond its violation.
+struct Evidence {
+  uint32_t snapshot = 0;  // whose restore went wrong; 0: none did
+  // The content that differed, if one did. Space 0 stands for all spaces.
+  uint32_t space = 0;
+  std::optional<check::Rows> expected = {};
+  check::Rows seen = {};
+};
+
 class Cluster {
  public:
   virtual ~Cluster() = default;
@@ -143,6 +152,9 @@ class Cluster {
   virtual std::vector<std::string> Refused() const { return {}; }
   // Returns the ends of the logs that the system's programs have written, for the timeline of a run that fails.
   virtual std::string LogEnds() const { return ""; }
+  // Saves the evidence, the wrong backup and a record of the run in a new folder, and returns its path. The folder
+  // outlives the cluster, but not its System. Empty: this system keeps no evidence.
+  virtual std::string KeepEvidence(const Evidence& /*evidence*/) { return ""; }
   // A number that depends on everything that has happened: equal for two runs of one plan if the system is
   // deterministic (Capabilities::deterministic). Otherwise 0.
   virtual uint64_t FinalDraw() const { return 0; }

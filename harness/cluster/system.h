@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -27,6 +28,10 @@ struct DefectToShow {
   std::string headline;
   bool lost_power = false;                      // a node did in the run that failed
   std::function<bool()> should_stop = nullptr;  // asked several times a second; may be empty
+  const check::Violation* violation = nullptr;  // Together with the folder of Cluster::KeepEvidence, if there is one.
+  std::string evidence = {};
+  int64_t search_ms = INT32_MAX;  // the time for finding a script that shows the defect
+  int64_t reduce_ms = 0;          // and then for making it shorter
 };
 
 // A script for the shell, and how many of its runs have shown the defect.
@@ -34,7 +39,15 @@ struct ShownDefect {
   std::string script;
   uint32_t runs = 0;
   uint32_t shown = 0;
-  bool on_ext4 = false;  // its nodes lose their power on a real file system
+  bool on_ext4 = false;             // its nodes lose their power on a real file system
+  std::string report = {};          // a draft for the system's maintainers, in Markdown
+  std::string needed_command = {};  // the name of the native command without which the script passes; may be empty
+};
+
+// What became of a backup that a finding has kept.
+struct RestoredEvidence {
+  std::optional<check::Violation> violation;  // nullopt: the restore is right now
+  bool is_same_version = false;               // The programs are those that made the backup.
 };
 
 class System {
@@ -56,6 +69,12 @@ class System {
   // NotFound: the script was run, and showed nothing. May take minutes.
   virtual absl::StatusOr<ShownDefect> ShowDefect(const DefectToShow& /*defect*/) {
     return absl::UnimplementedError("only systems behind a driver have such scripts");
+  }
+
+  // Restores the backup in a folder of Cluster::KeepEvidence, and compares it with the content that is expected there.
+  // NotFound: the folder has no backup, or nothing to compare it with.
+  virtual absl::StatusOr<RestoredEvidence> RestoreEvidence(const plan::Plan& /*plan*/, const std::string& /*folder*/) {
+    return absl::NotFoundError("this system keeps no backups");
   }
 };
 

@@ -16,6 +16,7 @@
 #include "harness/check/inspection.h"
 #include "harness/check/workloads/lists_judge.h"
 #include "harness/history/operation.h"
+#include "harness/plan/plan.pb.h"
 
 namespace holdfast {
 
@@ -30,7 +31,9 @@ class Workloads {
     std::vector<std::string> lists = {};  // one for each step that reads
     // --- Count
     std::optional<int64_t> value = {};  // of the counter afterwards
-    uint32_t refused = 0;               // of the increments; the others are confirmed
+    uint32_t refused = 0;  // of the increments; the others are confirmed. SendOwnCommand: 1 if it has met only errors.
+    // --- SendOwnCommand
+    std::vector<std::string> commands = {};  // the names of those that the system has accepted, if it tells them
     // --- ReadAll
     check::Rows rows = {};
     std::vector<std::string> contradictions = {};  // that the system's own checks have found
@@ -51,7 +54,7 @@ class Workloads {
   virtual void Transact(const Transaction& transaction, Done done) = 0;
   virtual void Count(uint32_t session, const std::string& key, uint32_t times, Done done) = 0;
   // kFail means that the command is over, whatever it did.
-  virtual void SendOwnCommand(uint32_t space, uint32_t seed, Done done) = 0;
+  virtual void SendOwnCommand(uint32_t space, uint32_t seed, const plan::Workload& options, Done done) = 0;
 
   struct Part {
     enum class Kind : uint8_t { kLists, kCounters, kContent };

@@ -23,11 +23,13 @@ holdfast_library(holdfast_driver
   COLD)
 
 # The same as the neutral cluster that plans run against.
+find_library(HOLDFAST_RE2 re2 REQUIRED)
 file(GLOB cluster_sources CONFIGURE_DEPENDS *.cc conformance/*.cc reproducer/*.cc)
 list(FILTER cluster_sources EXCLUDE REGEX "_test\\.cc$")
 holdfast_library(holdfast_driver_cluster
   SRCS ${cluster_sources}
-  DEPS holdfast_driver holdfast_driver_drill holdfast_cluster holdfast_plan holdfast_transactions absl::time
+  DEPS holdfast_driver holdfast_driver_drill holdfast_cluster holdfast_plan holdfast_transactions holdfast_workload_judges
+       ${HOLDFAST_RE2} absl::time
   COLD)
 
 # What a user's backup commands are tested on.
@@ -66,6 +68,8 @@ add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)
 
+holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS holdfast_driver_cluster)
+
 # The trials start many small clusters, some of which wait for drivers that don't answer.
 set(trials *DriverTrialTest.*:*WrongDriverTest.*)
 set(included *IncludedDriverTest.*)
@@ -94,3 +98,7 @@ add_test(NAME driver_sdk_messages COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(driver_sdk driver_sdk_messages PROPERTIES LABELS unit TIMEOUT 300)
 add_test(NAME drivers COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/drivers_test.py $<TARGET_FILE:holdfast>)
 set_tests_properties(drivers PROPERTIES LABELS "scenario;server" TIMEOUT 900)
+set(scripts_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/reproducer/scripts_test.py $<TARGET_FILE:holdfast>)
+add_test(NAME scripts_of_findings COMMAND ${scripts_test} Needs Redis)
+add_test(NAME scripts_of_postgres COMMAND ${scripts_test} Postgres)
+set_tests_properties(scripts_of_findings scripts_of_postgres PROPERTIES LABELS "scenario;server" TIMEOUT 1200)

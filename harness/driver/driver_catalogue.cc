@@ -72,7 +72,10 @@ void DriverCatalogue::Create(const CatalogueCall& call, const CatalogueDone& don
   request.mutable_snapshot()->set_node(node);
   request.mutable_snapshot()->set_path(snapshot.path);
   loop_->Ask(std::move(request), call.deadline_us, kSnapshotMsMax,
-             [this, number = call.snapshot, done](const Answer& answer) { EndCreate(number, answer, done); });
+             [this, number = call.snapshot, asked_us = ActRecord::NowUs(), done](const Answer& answer) {
+               if (answer.outcome() == Answer::ok) loop_->record().OnSnapshot(answer, number, asked_us);
+               EndCreate(number, answer, done);
+             });
 }
 
 void DriverCatalogue::AwaitUserBackup(uint32_t number, const CatalogueDone& done) {
@@ -133,6 +136,7 @@ void DriverCatalogue::Restore(const CatalogueCall& call, const CatalogueDone& do
   restorations_[call.restoration].snapshot = call.snapshot;
   ++under_way_;
   hooks_.before_restore();
+  loop_->record().OnRestore(call.snapshot);
   CatalogueResult result = Success();
   result.cut = loop_->positions().BeginRestore();
   result.is_finished = true;

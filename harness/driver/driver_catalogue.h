@@ -38,6 +38,10 @@ class DriverCatalogue final : public Catalogue {
   void AskCatalogue(CatalogueCall call, CatalogueDone done) override;
   // No snapshot or restore is under way.
   bool IsIdle() const { return under_way_ == 0; }
+  // Returns an empty path if there is no such snapshot.
+  std::string PathOf(uint32_t snapshot) const {
+    return snapshots_.contains(snapshot) ? snapshots_.at(snapshot).path : "";
+  }
 
   // For one snapshot. A node that stands still can hold one up for ever.
   static constexpr uint32_t kSnapshotMsMax = 60'000;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "harness/cluster/outside_signal.h"
+#include "harness/driver/kept_evidence.h"
 #include "harness/driver/text_bytes.h"
 #include "harness/history/utf8.h"
 
@@ -57,7 +58,8 @@ DriverCluster::DriverCluster(std::unique_ptr<LiveSystem> system, const Options& 
                           .report = [this](const check::Violation& violation) { observer_->OnViolation(violation); }}),
       replicas_(&loop_, [this] { return catalogue_.IsIdle(); }),
       workloads_(&loop_),
-      has_workloads_(options.has_workloads) {
+      has_workloads_(options.has_workloads),
+      evidence_parent_(options.evidence_parent) {
   system_->nodes().disks().set_speed(options.speed);
 }
 
@@ -113,6 +115,13 @@ std::string DriverCluster::LogEnds() const {
     text += LogEnd(absl::StrCat("node ", node), system_->nodes().log_file(node));
   }
   return text;
+}
+
+std::string DriverCluster::KeepEvidence(const Evidence& evidence) {
+  if (evidence_parent_.empty()) return "";
+  return WriteEvidence(
+      {.evidence = evidence, .record = loop_.record().Sorted(), .backup = catalogue_.PathOf(evidence.snapshot)},
+      evidence_parent_, system_.get());
 }
 
 void DriverCluster::RunUntil(int64_t time_us, const std::function<bool()>& stop) {
@@ -204,6 +213,7 @@ absl::Status DriverCluster::Crash(uint32_t node, fault::Crash::Kind kind, uint64
     system_->nodes().Kill(node);
   }
   if (!was_up) return absl::OkStatus();
+  loop_.record().OnCrash(node);
   replicas_.Disturb();
   observer_->OnNodeDown(node, kind == fault::Crash::POWER_LOSS ? "lost its power" : "killed");
   return absl::OkStatus();

@@ -37,6 +37,7 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   struct Options {
     int64_t speed = 1;  // how many times faster than real time cluster time passes
     bool has_workloads = false;
+    std::string evidence_parent = {};  // of the folders that KeepEvidence makes; empty: it keeps nothing
   };
   // The observer outlives the cluster.
   DriverCluster(std::unique_ptr<LiveSystem> system, const Options& options, ClusterObserver* observer);
@@ -63,6 +64,7 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   void Resume(uint32_t node) override;
   std::vector<std::string> Refused() const override { return system_->reduced(); }
   std::string LogEnds() const override;
+  std::string KeepEvidence(const Evidence& evidence) override;
 
   holdfast::Network* network() override { return system_->network() == nullptr ? nullptr : this; }
   Disks* disks() override { return &system_->nodes().disks(); }
@@ -114,6 +116,7 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   DriverReplicas replicas_;
   DriverWorkloads workloads_;
   const bool has_workloads_;
+  const std::string evidence_parent_;
   std::set<uint32_t> without_power_;  // the nodes that lost it since the last restore
   std::map<uint64_t, Links> cuts_;
   std::map<uint64_t, OnEvent> watches_;  // by the id of the driver's call

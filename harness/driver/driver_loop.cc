@@ -34,7 +34,11 @@ void DriverLoop::RunUntil(int64_t time_us, const std::function<bool()>& stop, co
 uint32_t DriverLoop::Ask(Request request, int64_t deadline_us, uint32_t most_ms, DriverChannel::Callback done) {
   const int64_t left_ms = (deadline_us - NowUs()) / speed_ / 1'000;
   request.set_deadline_ms(static_cast<uint32_t>(std::clamp<int64_t>(left_ms, 1, most_ms)));
-  return system_->channel().Call(std::move(request), std::move(done));
+  const uint32_t space = request.native().space();
+  return system_->channel().Call(std::move(request), [this, space, done = std::move(done)](const Answer& answer) {
+    record_.OnAnswer(answer, space);
+    done(answer);
+  });
 }
 
 std::string ReasonOf(const Answer& answer) {

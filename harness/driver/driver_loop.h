@@ -12,6 +12,7 @@
 #include <map>
 #include <string>
 
+#include "harness/driver/act_record.h"
 #include "harness/driver/driver_positions.h"
 #include "harness/driver/host/live_system.h"
 
@@ -27,6 +28,7 @@ class DriverLoop {
 
   LiveSystem& system() { return *system_; }
   DriverPositions& positions() { return positions_; }
+  ActRecord& record() { return record_; }
 
   // Returns how many times as fast as real time cluster time passes.
   int64_t speed() const { return speed_; }
@@ -49,6 +51,7 @@ class DriverLoop {
   const int64_t speed_;
   const std::chrono::steady_clock::time_point begin_;
   DriverPositions positions_;
+  ActRecord record_;
   std::multimap<int64_t, std::function<void()>> timers_;
 };
 

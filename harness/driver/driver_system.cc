@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "harness/driver/drill/driver_drill_site.h"
 #include "harness/driver/drill/preflight.h"
 #include "harness/driver/driver_cluster.h"
 #include "harness/driver/driver_workloads.h"
+#include "harness/driver/kept_evidence.h"
 #include "harness/driver/reproducer/defect_proof.h"
 
 namespace holdfast::driver {
@@ -27,6 +29,33 @@ std::optional<plan::SnapshotAbilities> SnapshotsOf(const Description& descriptio
   snapshots.online_restore = description.restore_online();
   snapshots.offline_restore = description.restore_offline();
   return snapshots;
+}
+
+plan::Needs NeedsOf(uint32_t nodes, const google::protobuf::Map<std::string, std::string>& tuning) {
+  plan::Needs needs{.nodes = nodes};
+  for (const auto& [flag, values] : tuning) needs.settings[flag] = absl::StrSplit(values, '|');
+  return needs;
+}
+
+std::vector<plan::Needs> NeedsOf(const google::protobuf::RepeatedPtrField<Description::Needs>& listed) {
+  std::vector<plan::Needs> needs;
+  for (const Description::Needs& one : listed) needs.push_back(NeedsOf(one.nodes(), one.tuning()));
+  return needs;
+}
+
+void AddNeeds(const Description& description, plan::Capabilities* capabilities) {
+  for (const Description::Family& family : description.families()) {
+    if (family.commands().empty()) continue;
+    capabilities->families.push_back(
+        {family.name(), {family.commands().begin(), family.commands().end()}, NeedsOf(family.needs())});
+  }
+  for (const Description::Limit& limit : description.limits()) {
+    capabilities->procedure_needs[limit.procedure()] = NeedsOf(limit.needs());
+    if (limit.only_in_written_plans()) capabilities->written_procedures.insert(limit.procedure());
+  }
+  for (const Description::PowerLoss& promise : description.power_loss()) {
+    capabilities->power_loss_needs.push_back(NeedsOf(0, promise.tuning()));
+  }
 }
 
 LiveSystem::Options ForDrills(LiveSystem::Options options) {
@@ -100,6 +129,7 @@ plan::Capabilities CapabilitiesOf(const Description& description, const Machine&
   if (description.counters()) capabilities.abilities.insert(Ability::kCounters);
   if (description.native() && description.content()) capabilities.abilities.insert(Ability::kOwnCommands);
   capabilities.procedures.assign(description.procedures().begin(), description.procedures().end());
+  AddNeeds(description, &capabilities);
   capabilities.not_watched.push_back("what each node applies, and the files of its disk");
   if (description.replica() == Description::none) capabilities.not_watched.push_back("the rows that each node has");
   for (const Description::Exception& exception : description.exceptions()) {
@@ -135,7 +165,14 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
       capabilities.settings.push_back({choice.name(), {choice.values().begin(), choice.values().end()}});
     }
   }
-  return std::unique_ptr<DriverSystem>(new DriverSystem(options, std::move(capabilities)));
+  Options with_cache = options;
+  absl::StatusOr<std::unique_ptr<RunGuard>> shared = std::unique_ptr<RunGuard>();
+  if (options.live.backup.empty() && capabilities.has_workloads()) {
+    shared = RunGuard::Start({.parent = options.live.work_parent, .guard_binary = options.live.guard_binary});
+    if (!shared.ok()) return shared.status();
+    with_cache.live.cache = (*shared)->directory();
+  }
+  return std::unique_ptr<DriverSystem>(new DriverSystem(with_cache, std::move(capabilities), *std::move(shared)));
 }
 
 LiveSystem::Options DriverSystem::LiveOptionsOf(const plan::Plan& plan) const {
@@ -171,13 +208,19 @@ absl::StatusOr<std::unique_ptr<Cluster>> DriverSystem::MakeCluster(const plan::P
   if (!system.ok()) return system.status();
   return std::make_unique<DriverCluster>(
       *std::move(system),
-      DriverCluster::Options{.speed = options_.speed, .has_workloads = capabilities_.has_workloads()}, observer);
+      DriverCluster::Options{
+          .speed = options_.speed, .has_workloads = capabilities_.has_workloads(), .evidence_parent = live.cache},
+      observer);
 }
 
 absl::StatusOr<ShownDefect> DriverSystem::ShowDefect(const DefectToShow& defect) {
   // A script would use the snapshots of the driver, and a real ext4.
   if (!options_.live.backup.empty() || options_.live.disk == process::disk::Model::kXfs) return ShownDefect();
   return ProveDefect(defect, options_.live, options_.speed);
+}
+
+absl::StatusOr<RestoredEvidence> DriverSystem::RestoreEvidence(const plan::Plan& plan, const std::string& folder) {
+  return RestoreKeptBackup(folder, LiveOptionsOf(plan));
 }
 
 }  // namespace holdfast::driver

@@ -34,15 +34,19 @@ class DriverSystem final : public System {
   absl::StatusOr<std::unique_ptr<Cluster>> MakeCluster(const plan::Plan& plan, ClusterObserver* observer) override;
   absl::StatusOr<std::shared_ptr<DrillSite>> MakeDrillSite(const plan::Plan& plan) override;
   absl::StatusOr<ShownDefect> ShowDefect(const DefectToShow& defect) override;
+  absl::StatusOr<RestoredEvidence> RestoreEvidence(const plan::Plan& plan, const std::string& folder) override;
 
  private:
-  DriverSystem(Options options, plan::Capabilities capabilities)
-      : options_(std::move(options)), capabilities_(std::move(capabilities)) {}
+  DriverSystem(Options options, plan::Capabilities capabilities, std::unique_ptr<RunGuard> shared)
+      : options_(std::move(options)), capabilities_(std::move(capabilities)), shared_(std::move(shared)) {}
 
   LiveSystem::Options LiveOptionsOf(const plan::Plan& plan) const;
 
   const Options options_;
   const plan::Capabilities capabilities_;
+  // Its directory is the cache of all runs, and takes their evidence. Null with a user's commands, whose sandbox would
+  // hide it.
+  const std::unique_ptr<RunGuard> shared_;
   const SharedFolders folders_;
 };
 

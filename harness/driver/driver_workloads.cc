@@ -13,12 +13,22 @@ constexpr uint32_t kOwnCommandMsMax = 20'000;
 constexpr uint32_t kProcedureMsMax = 30'000;
 constexpr uint32_t kReadAllMsMax = 60'000;
 
+void CountCommands(const Answer& answer, Workloads::Reply* reply) {
+  bool has_refusals = false;
+  for (const Act& act : answer.acts()) {
+    has_refusals |= act.command().refused();
+    if (!act.command().refused() && !act.command().name().empty()) reply->commands.push_back(act.command().name());
+  }
+  if (has_refusals && reply->commands.empty() && answer.outcome() != Answer::indeterminate) reply->refused = 1;
+}
+
 absl::StatusOr<Workloads::Reply> ReplyOf(const Request& request, const Answer& answer) {
   if (answer.unknown_call()) {
     return absl::InternalError(
         absl::StrCat("the driver does not know the call ", CallName(request), ", which its description offers"));
   }
   Workloads::Reply reply{.outcome = OutcomeOf(answer), .message = ReasonOf(answer)};
+  if (request.has_native()) CountCommands(answer, &reply);
   if (!reply.ok()) return reply;
   const auto reads = std::ranges::count(request.transact().steps(), 0U, &Transact::Step::append);
   if (answer.transact().lists_size() != reads) {
@@ -31,7 +41,7 @@ absl::StatusOr<Workloads::Reply> ReplyOf(const Request& request, const Answer& a
   reply.message = answer.native().command();
   reply.lists.assign(answer.transact().lists().begin(), answer.transact().lists().end());
   if (answer.count().value() != 0) reply.value = answer.count().value();
-  reply.refused = answer.count().refused();
+  if (request.has_count()) reply.refused = answer.count().refused();
   const Rows& rows = request.has_lists()      ? answer.lists()
                      : request.has_counters() ? answer.counters()
                                               : answer.content();
@@ -96,8 +106,10 @@ void DriverWorkloads::Count(uint32_t session, const std::string& key, uint32_t t
   Ask(request, kWorkMsMax, std::move(done));
 }
 
-void DriverWorkloads::SendOwnCommand(uint32_t space, uint32_t seed, Done done) {
+void DriverWorkloads::SendOwnCommand(uint32_t space, uint32_t seed, const plan::Workload& options, Done done) {
   Request request;
+  *request.mutable_native()->mutable_commands() = options.commands();
+  request.mutable_native()->set_objects(options.objects());
   request.mutable_native()->set_space(space);
   request.mutable_native()->set_seed(seed);
   Ask(request, kOwnCommandMsMax, std::move(done));

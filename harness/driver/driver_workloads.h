@@ -29,7 +29,7 @@ class DriverWorkloads final : public Workloads {
   std::optional<check::ListsPromise> Isolation() const override;
   void Transact(const Transaction& transaction, Done done) override;
   void Count(uint32_t session, const std::string& key, uint32_t times, Done done) override;
-  void SendOwnCommand(uint32_t space, uint32_t seed, Done done) override;
+  void SendOwnCommand(uint32_t space, uint32_t seed, const plan::Workload& options, Done done) override;
   void ReadAll(const Part& part, int64_t deadline_us, Done done) override;
   void Operate(const std::string& procedure, uint32_t node, uint32_t seed, Done done) override;
   void Repair(Done done) override;

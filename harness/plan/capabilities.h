@@ -7,6 +7,7 @@
 #define HARNESS_PLAN_CAPABILITIES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -73,6 +74,19 @@ inline constexpr int kPhaseCount = static_cast<int>(Phase::kJoining) + 1;
 struct ServerSetting {
   std::string name;
   std::vector<std::string> values;  // worth trying; the first one is the default
+};
+
+// What a plan must have. Of a list of these, one has to hold; an empty list always does.
+struct Needs {
+  uint32_t nodes = 0;                                             // at least so many
+  std::map<std::string, std::vector<std::string>> settings = {};  // Each has one of these values.
+};
+
+// Native commands that belong together. The first one makes the objects that the others work on.
+struct CommandFamily {
+  std::string name;
+  std::vector<std::string> commands;  // REQUIRES: not empty
+  std::vector<Needs> needs = {};
 };
 
 // A named point in the code of the system's nodes.
@@ -156,6 +170,10 @@ struct Capabilities {
   std::vector<Tuning> tuning = {};
   std::vector<ServerSetting> settings = {};
   std::vector<std::string> procedures = {};  // names for Procedure; one that stands here twice is drawn twice as often
+  std::map<std::string, std::vector<Needs>> procedure_needs = {};  // by name
+  std::set<std::string> written_procedures = {};                   // Random plans never have these.
+  std::vector<Needs> power_loss_needs = {};                        // also of faults of disks
+  std::vector<CommandFamily> families = {};                        // names for Workload::commands
   // Entries that a leader keeps for followers that lag, unless the plan sets it. A follower that misses more needs a
   // snapshot. 0: unknown.
   uint64_t log_kept = 0;

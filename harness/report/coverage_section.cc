@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/campaign/campaign_json.h"
 #include "harness/report/page_parts.h"
 #include "harness/report/sections.h"
 #include "harness/report/wording.h"
@@ -114,6 +115,38 @@ void AddHeatMap(const Coverage& coverage, Html* html) {
   }
 }
 
+void AddCommands(const Coverage& coverage, Html* html) {
+  constexpr int kCommandsMax = 200;
+  if (coverage.commands().empty()) return;
+  const int phases = std::min(coverage.command_phases_size(), kFaultsMax);
+  html->Write(
+      "<h3>Native commands</h3><p><strong>{} of {}</strong> of command and phase were reached. New plans prefer the "
+      "others.</p>",
+      static_cast<uint64_t>(campaign::CommandPairsMet(coverage)),
+      Counted(static_cast<uint64_t>(coverage.commands_size()) * coverage.command_phases_size(), "pair"));
+  uint64_t times_max = 0;
+  for (const Coverage::Command& command : coverage.commands()) {
+    for (const double times : command.times()) times_max = std::max(times_max, WholeNumber(times));
+  }
+  html->Raw(
+      "<details><summary id=\"commands-title\">How often each command met each phase of a backup, admin operation and "
+      "fault</summary>"
+      "<div class=\"wide\" role=\"region\" tabindex=\"0\" aria-labelledby=\"commands-title\"><table "
+      "class=\"heat\"><thead><tr><th scope=\"col\">Command</th>");
+  for (int i = 0; i < phases; ++i) {
+    html->Write("<th scope=\"col\"><span>{}</span></th>", Short{coverage.command_phases(i), kHeaderCharactersMax});
+  }
+  html->Raw("</tr></thead><tbody>");
+  for (int row = 0; row < coverage.commands_size() && row < kCommandsMax; ++row) {
+    const Coverage::Command& command = coverage.commands(row);
+    html->Write("<tr><th scope=\"row\">{}</th>", Short{command.name(), kHeaderCharactersMax});
+    for (int i = 0; i < phases; ++i)
+      AddCell(i < command.times_size() ? WholeNumber(command.times(i)) : 0, times_max, html);
+    html->Raw("</tr>");
+  }
+  html->Raw("</tbody></table></div></details>");
+}
+
 void AddNames(const Names& names, Html* html) {
   html->Raw("<ul class=\"names\">");
   for (int i = 0; i < names.size() && i < kProbesMax; ++i) html->Write("<li>{}</li>", Name(names[i]));
@@ -180,6 +213,7 @@ Html CoverageSection(const Campaign& campaign) {
       "<section id=\"exercised\" aria-labelledby=\"exercised-title\"><h2 id=\"exercised-title\">What was "
       "exercised</h2>");
   AddHeatMap(coverage, &html);
+  AddCommands(coverage, &html);
   if (!coverage.missed().empty()) {
     html.Raw("<h3>Demanded and not reached</h3><p>The profiles of this campaign ask for these:</p>");
     AddNames(coverage.missed(), &html);

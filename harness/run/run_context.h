@@ -25,6 +25,7 @@
 #include "harness/plan/capabilities.h"
 #include "harness/plan/plan.pb.h"
 #include "harness/plan/tablet_map.h"
+#include "harness/run/command_coverage.h"
 #include "harness/run/coverage.h"
 #include "harness/run/recovery/recovery.h"
 #include "harness/run/result.pb.h"
@@ -79,6 +80,7 @@ struct RunContext {
   // (tablet, node) where the placing of an imported snapshot failed while the node was up. What is left of it goes with
   // the next placing, or with the node's next start.
   std::set<std::pair<uint32_t, uint32_t>> placings_cut_short;
+  Evidence evidence;  // of the first violation
   Result result;
 
   // --- Who records and judges it.
@@ -87,6 +89,7 @@ struct RunContext {
   check::JudgePanel judges;
   Timeline timeline;
   CoverageTracker coverage;
+  CommandCoverage commands;
   RecoveryTracker recovery;
   const StepNotes notes;
 };

@@ -31,6 +31,9 @@ Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& opt
   if (options.after_start) runner.set_after_start([&] { options.after_start(cluster->get()); });
   Result result = runner.Run(cluster->get());
   if (options.at_end) options.at_end(cluster->get());
+  if (options.runner.keep_evidence && result.verdict() == Result::FAIL) {
+    result.set_evidence((*cluster)->KeepEvidence(runner.evidence()));
+  }
   result.set_final_draw((*cluster)->FinalDraw());
   if (result.violations().empty() && result.verdict() != Result::BROKEN) {
     const absl::Status stopped = (*cluster)->Stop();

@@ -99,6 +99,7 @@ Result Runner::Run(Cluster* cluster) {
   run_.recorder.set_clock([cluster] { return cluster->NowUs(); }, cluster->ClockErrorUs());
   run_.result.mutable_counters()->set_plans(1);
   run_.coverage.set_on_fault([this](const std::string& fault) {
+    run_.commands.OnEvent(fault);
     if (!run_.is_healing) run_.recovery.OnFault(fault, run_.cluster->NowUs());
   });
   if (run_.timeline.keeps_events()) {

@@ -51,6 +51,8 @@ class Runner : public ClusterObserver {
   // Runs the whole plan. `cluster` was made with this runner as its observer. REQUIRES: called once.
   Result Run(Cluster* cluster);
 
+  const Evidence& evidence() const { return run_.evidence; }
+
   // --- ClusterObserver
   void OnRecovered(const check::ReplicaName& replica, check::LogPosition applied) override;
   void OnBegun(const check::ReplicaName& replica, const check::LedgerEntry& entry) override;

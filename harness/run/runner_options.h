@@ -14,6 +14,7 @@ struct RunnerOptions {
   bool keep_timeline = false;      // fill Result::timeline
   bool keep_events = false;        // fill Result::events
   bool keep_first_probes = false;  // fill Result::first_probes
+  bool keep_evidence = false;      // fill Result::evidence, whose folder the caller then owns
   // Asked before each step: the rest of the steps is left out once it returns true. May be empty.
   std::function<bool()> are_steps_over = nullptr;
   // The run ends after this event, with a last look at all replicas. For systems with Moments, which counts them.

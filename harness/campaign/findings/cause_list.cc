@@ -74,7 +74,9 @@ Cause::State StateOf(const StoredCause& stored, const CauseContext& context, Cau
     ids.insert(IdOf(mark));
     if (mark.has_released()) ids.insert(IdOf(mark.released()));
   }
-  if (const KnownCause* known = context.known == nullptr ? nullptr : context.known->Find(ids)) {
+  const KnownCause* known = context.known == nullptr ? nullptr : context.known->Find(ids);
+  if (known == nullptr && context.known != nullptr) known = context.known->FindAll(ResembledNames(FindingOf(stored)));
+  if (known != nullptr) {
     cause->set_reason(known->reason());
     cause->set_link(known->link());
     cause->set_expires(known->expires());
@@ -241,7 +243,7 @@ void SetCommands(const std::string& folder, const Trial& trial, Cause* cause) {
   cause->set_replay("holdfast replay " + ShellWord(folder));
   if (trial.cluster() == SIMULATION) cause->set_explain("holdfast explain " + ShellWord(folder));
   const bool can_shrink = !trial.has_crash_point() && (trial.cluster() == SIMULATION || !trial.system().empty());
-  if (can_shrink && !cause->is_minimal()) {
+  if (can_shrink && !cause->is_minimal() && cause->script_runs() == 0) {
     cause->set_minimize("holdfast minimize --minimize-seconds=600 " + ShellWord(folder));
   }
 }

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/util/json_util.h>
 
+#include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <system_error>
@@ -30,6 +31,7 @@ constexpr const char* kTimelineFile = "timeline.txt";
 constexpr const char* kVerdictFile = "verdict.json";
 constexpr const char* kReadmeFile = "README.md";
 constexpr const char* kScriptFile = "defect.sh";
+constexpr const char* kReportFile = "report.md";
 
 // Checker and seed, in letters that every shell and file system takes.
 std::string NameOf(const Finding& finding) {
@@ -93,8 +95,10 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
                     ", counted since the cluster was up.\n");
   }
   if (finding.minimal.cluster() == PROCESSES) {
-    absl::StrAppend(&text, "Found in real processes, where no two runs are the same: ", finding.repeats_failed, " of ",
-                    finding.repeats, " further runs failed in the same way. What is here is of the run that failed.\n");
+    const std::string repeats =
+        absl::StrCat(": ", finding.repeats_failed, " of ", finding.repeats, " further runs failed in the same way");
+    absl::StrAppend(&text, "Found in real processes, where no two runs are the same",
+                    finding.repeats > 0 ? repeats : "", ". What is here is of the run that failed.\n");
     absl::StrAppend(&text, LimitsText(finding.result));
   }
   absl::StrAppend(&text, "The plan had ", finding.plan.steps_size(), " steps; minimal.textproto has ",
@@ -119,7 +123,20 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
       &text, "- `plan.textproto`: the plan as it was found\n- `minimal.textproto`: the smallest plan that is known ",
       "to fail in the same way\n- `timeline.txt`: what happened when that one ran, a line for each event\n",
       "- `history.jsonl`: what its clients saw\n- `verdict.json`: verdict, evidence and digest\n");
+  if (!finding.shown.report.empty())
+    text += "- `report.md`: the draft of a report, to which `defect.sh` can be attached\n";
+  if (std::error_code error; fs::exists(finding.result.evidence(), error)) {
+    text +=
+        "- `evidence/`: what was really sent, and where there are any, the backup that was wrong and the content that "
+        "differs\n";
+  }
   return text;
+}
+
+absl::Status WriteScript(const ShownDefect& shown, const std::string& folder) {
+  absl::Status status = WriteText(fs::path(folder) / kScriptFile, shown.script);
+  if (status.ok() && !shown.report.empty()) status = WriteText(fs::path(folder) / kReportFile, shown.report);
+  return status;
 }
 
 absl::Status WriteFiles(const Finding& finding, const fs::path& folder, const std::string& final_path) {
@@ -134,11 +151,16 @@ absl::Status WriteFiles(const Finding& finding, const fs::path& folder, const st
       {kReadmeFile, ReadmeText(finding, final_path)},
   };
   if (!finding.shown.script.empty()) {
-    if (absl::Status status = WriteText(folder / kScriptFile, finding.shown.script); !status.ok()) return status;
+    if (absl::Status status = WriteScript(finding.shown, folder); !status.ok()) return status;
   }
   for (const auto& [name, text] : files) {
     if (absl::Status status = WriteText(folder / name, text); !status.ok()) return status;
   }
+  // A finding without its evidence is better than none, and half a backup would mislead.
+  std::error_code error;
+  fs::copy(finding.result.evidence(), EvidenceIn(folder),
+           fs::copy_options::overwrite_existing | fs::copy_options::recursive, error);
+  if (error) fs::remove_all(EvidenceIn(folder), error);
   return absl::OkStatus();
 }
 
@@ -206,6 +228,25 @@ absl::StatusOr<std::string> WriteFinding(const Finding& finding, const std::stri
   absl::StatusOr<std::string> path = Publish(finding, temporary, directory);
   if (!path.ok()) fs::remove_all(temporary, error);
   return path;
+}
+
+absl::Status AddScript(const ShownDefect& shown, const std::string& folder) {
+  if (absl::Status status = WriteScript(shown, folder); !status.ok()) return status;
+  const std::string path = fs::path(folder) / kReadmeFile;
+  std::string readme = ReadText(path).value_or("");
+  const size_t end = readme.find("\n## What was found");
+  if (end == std::string::npos) return absl::OkStatus();
+  const size_t begin =
+      std::min({end, readme.find("\nThere is no script that"), readme.find("\nShow it without Holdfast")});
+  return ReplaceText(path, readme.replace(begin + 1, end - begin, WithoutHoldfastText(shown, "", folder)));
+}
+
+std::string EvidenceIn(const std::string& folder) { return folder + "/evidence"; }
+
+void RemoveEvidenceOfRun(const run::Result& result) {
+  std::error_code error;
+  if (fs::path(result.evidence()).filename().string().starts_with("evidence-"))
+    fs::remove_all(result.evidence(), error);
 }
 
 absl::StatusOr<FindingRecord> ReadFindingRecord(const std::string& folder) {

@@ -7,6 +7,8 @@
 //   timeline.txt         what happened then, a line each
 //   verdict.json         what it came to: FindingRecord
 //   defect.sh            shows the defect without Holdfast; only where such a script was made and did so
+//   report.md            the draft of a report that goes with the script
+//   evidence/            the wrong backup, the content that differs, and what was sent; only behind a driver
 //   README.md            all that in plain words, and the command that replays it
 //
 // A folder is whole or absent: it is written under another name and renamed. Nothing is ever written over.
@@ -46,6 +48,15 @@ Finding AsFound(const PendingFinding& failing);
 
 // Gives the folder's path, in `directory`, which is made if need be.
 absl::StatusOr<std::string> WriteFinding(const Finding& finding, const std::string& directory);
+
+// Adds the script and the draft of a report to a finding's folder, in place of those that it has, and says so in its
+// README.
+absl::Status AddScript(const ShownDefect& shown, const std::string& folder);
+
+// Returns the place of the evidence in a finding's folder.
+std::string EvidenceIn(const std::string& folder);
+// Removes the folder that a run has made for its evidence. WriteFinding copies it.
+void RemoveEvidenceOfRun(const run::Result& result);
 
 // The record says on which system the finding was made, which the plan must fit. Errors are one line with file and
 // reason.

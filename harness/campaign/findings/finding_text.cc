@@ -1,12 +1,11 @@
 #include "harness/campaign/findings/finding_text.h"
 
 #include <algorithm>
-#include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "harness/campaign/findings/defect_match.h"
 #include "harness/campaign/findings/released_marks.h"
+#include "harness/campaign/findings/shipped_defects.h"
 #include "harness/campaign/trial.h"
 #include "harness/plan/step_text.h"
 #include "harness/run/violation_record.h"
@@ -37,8 +36,7 @@ std::string SystemInTables(const Finding& finding) {
   // A mistake in a user's commands looks like many defects, and is far more likely.
   const Trial& trial = finding.minimal;
   if (!trial.use().save().empty() || finding.result.violations().empty()) return "";
-  return absl::StrReplaceAll(std::filesystem::path(trial.system()).filename().string(),
-                             {{"holdfast-driver-", ""}, {"_driver.py", ""}});
+  return NameInTables(trial.system());
 }
 
 std::vector<nlohmann::json> DefectsLike(const Finding& finding, std::string_view tables) {

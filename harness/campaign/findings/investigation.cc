@@ -1,5 +1,6 @@
 #include "harness/campaign/findings/investigation.h"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "harness/campaign/findings/minimize_run.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/history/utf8.h"
+#include "harness/run/violation_record.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -37,11 +39,13 @@ absl::StatusOr<run::Result> Record(const run::Result& wanted, int runs_max, cons
   absl::StatusOr<TrialReport> report;
   for (int i = 0; i < runs_max; ++i) {
     report = RunIsolated(
-        finding.minimal, {.system = options.system, .runner = {.keep_history = true, .keep_timeline = true}},
+        finding.minimal,
+        {.system = options.system, .runner = {.keep_history = true, .keep_timeline = true, .keep_evidence = true}},
         // In the simulator this takes a moment, and a finding without it is worth less.
         {.timeout_ms = options.pool.timeout_ms, .should_stop = runs_max > 1 ? options.should_stop : nullptr});
     if (!report.ok()) return report.status();
     if (options.same_failure(report->result(), wanted)) break;
+    RemoveEvidenceOfRun(report->result());
   }
   return report->result();
 }
@@ -92,14 +96,7 @@ void ShowWithoutHoldfast(const Options& options, Finding* finding) {
     finding->why_no_script = "the run was not to be repeated";
     return;
   }
-  Tell(options, "writing and trying a script that shows the defect without Holdfast");
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(options.show_ms_max);
-  absl::StatusOr<ShownDefect> shown = options.system->ShowDefect(
-      {.plan = finding->minimal.plan(),
-       .judge = finding->result.violations(0).checker(),
-       .headline = HeadlineText(finding->result),
-       .lost_power = finding->result.counters().power_losses() > 0,
-       .should_stop = [&] { return options.ShouldStop() || std::chrono::steady_clock::now() >= deadline; }});
+  absl::StatusOr<ShownDefect> shown = FindScript(*finding, options);
   if (shown.ok()) {
     finding->shown = *std::move(shown);
   } else {
@@ -107,8 +104,24 @@ void ShowWithoutHoldfast(const Options& options, Finding* finding) {
   }
 }
 
-absl::StatusOr<Finding> InvestigateLive(const PendingFinding& failing, const Options& options) {
+// Returns whether the native commands or the counters of the run can have caused its violation.
+bool IsOfCommands(const run::Result& result) {
+  if (result.violations().empty() || result.evidence().empty()) return false;
+  const std::string& checker = result.violations(0).checker();
+  return checker == "namespaces" || checker == "counters" || checker == "transactions" ||
+         ((checker == "restore" || checker == "node") && result.counters().own_commands() > 0);
+}
+
+absl::StatusOr<Finding> InvestigateLive(const PendingFinding& failing, Options options) {
   Finding finding = AsFound(failing);
+  const bool is_of_commands = IsOfCommands(failing.result());
+  if (is_of_commands) {
+    const auto begin = std::chrono::steady_clock::now();
+    ShowWithoutHoldfast(options, &finding);
+    if (finding.shown.runs > 0) return finding;
+    const auto spent = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin);
+    options.minimize_ms_max = std::max<int64_t>(0, options.minimize_ms_max - spent.count());
+  }
   // Plans in the servers of this project are minimised in the simulator, where a run takes milliseconds.
   const bool is_other_system = !failing.trial().system().empty();
   if (is_other_system) MakeSmaller(failing.result(), options, &finding);
@@ -120,11 +133,12 @@ absl::StatusOr<Finding> InvestigateLive(const PendingFinding& failing, const Opt
     if (result.ok() && options.same_failure(*result, failing.result())) {
       finding.result = *result;
     } else {
-      finding = AsFound(failing);
+      finding.minimal = failing.trial();
+      finding.is_minimal = false;
     }
   }
   if (absl::Status status = Repeat(failing.result(), options, &finding); !status.ok()) return status;
-  if (is_other_system) ShowWithoutHoldfast(options, &finding);
+  if (is_other_system && !is_of_commands) ShowWithoutHoldfast(options, &finding);
   return finding;
 }
 
@@ -158,6 +172,20 @@ absl::StatusOr<Finding> InvestigateRun(const PendingFinding& failing, const Opti
   if (absl::Status status = RecordOnce(failing.result(), options, &finding); !status.ok()) return status;
   if (!finding.minimal.twice()) FindFirstSign(options, &finding);
   return finding;
+}
+
+absl::StatusOr<ShownDefect> FindScript(const Finding& finding, const Options& options) {
+  Tell(options, "writing and trying a script that shows the defect without Holdfast");
+  const check::Violation violation = run::FromRecord(finding.result.violations(0));
+  return options.system->ShowDefect({.plan = finding.minimal.plan(),
+                                     .judge = finding.result.violations(0).checker(),
+                                     .headline = HeadlineText(finding.result),
+                                     .lost_power = finding.result.counters().power_losses() > 0,
+                                     .should_stop = [&options] { return options.ShouldStop(); },
+                                     .violation = &violation,
+                                     .evidence = finding.result.evidence(),
+                                     .search_ms = options.show_ms_max,
+                                     .reduce_ms = options.minimize_ms_max});
 }
 
 absl::StatusOr<Finding> RecordUnknown(const PendingFinding& unknown, const Options& options) {

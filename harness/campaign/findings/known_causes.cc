@@ -6,7 +6,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
+#include "harness/campaign/findings/shipped_defects.h"
 #include "harness/campaign/text_file.h"
 #include "harness/history/utf8.h"
 
@@ -29,6 +31,14 @@ class FirstListError : public google::protobuf::io::ErrorCollector {
   const std::string& file_;
   std::string text_;
 };
+
+// The entry of a shipped defect needs no reason and no link of its own.
+void CompleteShipped(KnownCause* known) {
+  const ShippedDefect* const defect = FindShippedDefect(known->cause());
+  if (defect == nullptr) return;
+  if (known->reason().empty()) known->set_reason(defect->sentence);
+  if (known->link().empty()) known->set_link("docs/defects/README.md");
+}
 
 // Returns what is wrong with an entry, or an empty text.
 std::string WrongWith(const KnownCause& known) {
@@ -60,6 +70,7 @@ absl::StatusOr<KnownCauses> KnownCauses::Parse(const std::string& text, const st
     for (std::string* field : {known->mutable_cause(), known->mutable_reason(), known->mutable_link()}) {
       *field = history::ReadableText(*field);
     }
+    CompleteShipped(known);
     std::string wrong = WrongWith(*known);
     if (wrong.empty() && !causes.insert(list.known(i).cause()).second) {
       wrong = absl::StrCat(list.known(i).cause(), ": is named twice");
@@ -73,6 +84,32 @@ absl::StatusOr<KnownCauses> KnownCauses::Parse(const std::string& text, const st
 absl::StatusOr<KnownCauses> KnownCauses::Load(const std::string& file) {
   const absl::StatusOr<std::string> text = ReadText(file);
   return text.ok() ? Parse(*text, file) : text.status();
+}
+
+absl::StatusOr<KnownCauses> KnownCauses::OfShippedDefects(const std::string& names) {
+  std::set<std::string> wanted = absl::StrSplit(names, ',');
+  const bool wants_all = wanted.erase("all") > 0;
+  KnownCauseList list;
+  for (const ShippedDefect& defect : ShippedDefects()) {
+    if (wanted.erase(defect.name) == 0 && !wants_all) continue;
+    KnownCause* const known = list.add_known();
+    known->set_cause(defect.name);
+    known->set_expires("9999-12-31");
+    CompleteShipped(known);
+  }
+  if (wanted.empty()) return KnownCauses(std::move(list));
+  return absl::InvalidArgumentError(absl::StrCat("--known ", history::ReadableText(*wanted.begin()),
+                                                 ": there is no such file, and no shipped defect of this name"));
+}
+
+const KnownCause* KnownCauses::FindAll(const std::vector<std::string>& defects) const {
+  const KnownCause* first = nullptr;
+  for (const std::string& name : defects) {
+    const KnownCause* const known = Find({name});
+    if (known == nullptr) return nullptr;
+    if (first == nullptr || known->expires() < first->expires()) first = known;
+  }
+  return first;
 }
 
 const KnownCause* KnownCauses::Find(const std::set<std::string>& ids) const {

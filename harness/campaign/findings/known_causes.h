@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "harness/campaign/known_causes.pb.h"
@@ -24,8 +25,15 @@ class KnownCauses {
   // NotFound: there is no such file.
   static absl::StatusOr<KnownCauses> Load(const std::string& file);
 
+  // Takes the names of shipped defects with commas between them, or "all". They never expire. InvalidArgument: one is
+  // unknown.
+  static absl::StatusOr<KnownCauses> OfShippedDefects(const std::string& names);
+
   // Returns the entry that names one of the ids, or null.
   const KnownCause* Find(const std::set<std::string>& ids) const;
+  // Takes the shipped defects that a finding resembles. Returns the entry that expires first, or null unless each has
+  // one.
+  const KnownCause* FindAll(const std::vector<std::string>& defects) const;
   // Days are written as 2027-01-31.
   static bool IsExpired(const KnownCause& known, std::string_view today) { return today > known.expires(); }
 

@@ -217,6 +217,10 @@ std::string TerminalText(const Campaign& campaign, bool is_verbose) {
   if (coverage.probes_never_reached_size() > 0) {
     add("never hit", absl::StrFormat("%d of %d probes", coverage.probes_never_reached_size(), probes));
   }
+  if (!coverage.commands().empty()) {
+    add("covered", absl::StrFormat("%d of %d pairs of a native command and a phase", CommandPairsMet(coverage),
+                                   coverage.commands_size() * coverage.command_phases_size()));
+  }
   if (is_verbose) {
     add("time", absl::StrFormat("%.1f s of the plans' time, %.1f s of processor time", campaign.seconds_simulated(),
                                 processor_s));
@@ -238,7 +242,10 @@ std::string CauseText(const Cause& cause, const std::string& folder, bool is_ver
   if (cause.repeats() > 0) {
     absl::StrAppend(&text, "failed in the same way in ", cause.repeats_failed(), " of ", cause.repeats(), " repeats\n");
   }
-  absl::StrAppend(&text, cause.is_minimal() ? "minimal steps:\n" : "steps:\n", FewSteps(cause, "  "));
+  // A script that was made from the record says more than the first steps of a long plan.
+  if (cause.script_runs() == 0 || cause.repeats() > 0) {
+    absl::StrAppend(&text, cause.is_minimal() ? "minimal steps:\n" : "steps:\n", FewSteps(cause, "  "));
+  }
   if (cause.steps().empty()) text += "  no steps: the run's own epilogue is enough\n";
   if (cause.folder().empty()) {
     return absl::StrCat(text, "finding: it could not be written",

@@ -29,7 +29,8 @@ absl::Status RunKnownPlans(const KnownPlans& plans, const Options& options) {
                               const bool is_live = trial.cluster() == PROCESSES;
                               return RunTrial(trial, {.system = options.system,
                                                       .runner = {.keep_history = is_live,
-                                                                 .keep_timeline = is_live || plans.keep_timeline}});
+                                                                 .keep_timeline = is_live || plans.keep_timeline,
+                                                                 .keep_evidence = is_live}});
                             },
                         .done =
                             [&](uint64_t number, const TrialReport& report) {

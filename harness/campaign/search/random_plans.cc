@@ -34,9 +34,10 @@ Trial RandomPlans::TrialOf(uint64_t number) const {
   Trial trial;
   plan::Plan* const plan = trial.mutable_plan();
   const bool is_drill = system.can(plan::Ability::kDrills);
+  const plan::Steering steering = steering_.contains(number) ? steering_.at(number) : plan::Steering();
   *plan = is_drill ? plan::GenerateDrillPlan(settings.seed(), number, *plan::DrillFaultsNamed(settings.use().faults()),
                                              system)
-                   : plan::GeneratePlan(sut::Mix({settings.seed(), number}), profiles_.Of(number), system);
+                   : plan::GeneratePlan(sut::Mix({settings.seed(), number}), profiles_.Of(number), system, steering);
   // A plan without a snapshot says nothing about a user's backup. Some profiles have no other plans.
   constexpr uint64_t kDrawsMax = 10;
   const auto saves = [](const plan::Step& step) { return step.snapshot().has_create(); };
@@ -76,15 +77,19 @@ absl::Status RandomPlans::Run(const Part& part) {
   };
   // A run in processes can't be had again, so each is recorded, and its cluster gets a child of its own.
   const bool is_live = settings.cluster() == PROCESSES;
-  const TrialOptions recorded{
-      .system = options_.system,
-      .runner = {.keep_history = is_live, .keep_timeline = is_live, .changes_a_row = options_.changes_a_row},
-      .profile_time = options_.profile_time};
+  const TrialOptions recorded{.system = options_.system,
+                              .runner = {.keep_history = is_live,
+                                         .keep_timeline = is_live,
+                                         .keep_evidence = is_live,
+                                         .changes_a_row = options_.changes_a_row},
+                              .profile_time = options_.profile_time};
   WorkerPoolOptions pool = options_.pool;
   if (is_live) pool.tasks_per_child = 1;
   const Runs runs{.next = [&]() -> std::optional<uint64_t> {
                     while (part.judged.contains(next)) ++next;
                     if (next >= round_end || is_over()) return std::nullopt;
+                    // Each such plan gets a new child, which is forked after this.
+                    if (is_live && part.steering) steering_[next] = part.steering();
                     return next++;
                   },
                   .run = [&](uint64_t number) { return RunTrial(TrialOf(number), recorded); },
@@ -95,6 +100,7 @@ absl::Status RandomPlans::Run(const Part& part) {
                           reached.emplace(number, FeaturesOf(report.result()));
                         }
                         part.done(number, report);
+                        steering_.erase(number);
                         is_stopped = !part.go_on();
                       },
                   .go_on = [&] { return !is_stopped && !(is_stopped = !part.go_on()); }};

@@ -3,7 +3,8 @@
 // Plan i is a function of (seed, i, profiles, bugs), and so is its result: neither depends on the number of children
 // that share the work. Every so-many-th plan runs twice in its child, and both runs must agree: the determinism
 // self-check. A guided campaign goes in rounds, and mutates in each what was worth it in those before. In real
-// processes a result is one of many that a plan may have, and no plan runs twice.
+// processes a result is one of many that a plan may have, and no plan runs twice. There the settings and the native
+// commands of a plan also depend on its steering, and so on the results before it.
 
 #ifndef HARNESS_CAMPAIGN_SEARCH_RANDOM_PLANS_H_
 #define HARNESS_CAMPAIGN_SEARCH_RANDOM_PLANS_H_
@@ -11,6 +12,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -18,6 +20,7 @@
 #include "harness/campaign/options.h"
 #include "harness/campaign/search/guidance.h"
 #include "harness/plan/generate/profile_set.h"
+#include "harness/plan/generate/steering.h"
 
 namespace holdfast::campaign {
 
@@ -29,6 +32,7 @@ class RandomPlans {
   const plan::ProfileSet& profiles() const { return profiles_; }
   bool IsSelfChecked(uint64_t number) const;
   // A function of the number and, in a guided campaign, of what the rounds before this one have taught.
+  // A plan that is under way keeps the steering that it began with.
   Trial TrialOf(uint64_t number) const;
 
   // Which of the plans run, and what becomes of them. Without a limit of the settings or of the time, they do not end.
@@ -39,6 +43,8 @@ class RandomPlans {
     std::function<void(uint64_t number, const TrialReport& report)> done;
     // Asked several times a second, and after each run. No: the runs under way are ended and forgotten.
     std::function<bool()> go_on;
+    // Asked before each plan in real processes. May be empty.
+    std::function<plan::Steering()> steering = nullptr;
   };
   // Fails only if no child can be made.
   absl::Status Run(const Part& part);
@@ -47,6 +53,7 @@ class RandomPlans {
   const Options options_;
   const plan::ProfileSet profiles_;
   Guidance guidance_;
+  std::map<uint64_t, plan::Steering> steering_;  // of the plans that are under way
 };
 
 }  // namespace holdfast::campaign

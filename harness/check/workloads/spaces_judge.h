@@ -37,6 +37,8 @@ class SpacesJudge final : public Judge {
   void OnRestored(uint32_t snapshot);
   // Returns whether a read of this space would be compared with anything.
   bool Expects(uint32_t space) const { return expected_.contains(space); }
+  // REQUIRES: Expects.
+  const Rows& ExpectedIn(uint32_t space) const { return expected_.at(space).content; }
 
   // REQUIRES: no command of this space is on its way.
   std::optional<Violation> OnRead(uint32_t space, const Rows& content);

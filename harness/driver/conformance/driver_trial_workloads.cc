@@ -44,7 +44,13 @@ absl::StatusOr<check::Rows> Fill(LiveSystem* system, uint32_t space) {
     request.set_deadline_ms(kWorkloadTrialMs);
     request.mutable_native()->set_space(space);
     request.mutable_native()->set_seed(space * kCommands + i);
+    const Description& offered = system->description();
+    if (i % 2 == 1 && !offered.families().empty())
+      *request.mutable_native()->mutable_commands() = offered.families(0).commands();
     const Answer answer = system->channel().CallAndWait(request);
+    if (offered.records() && answer.outcome() == Answer::ok && answer.acts().empty()) {
+      return absl::InternalError("the driver offers `records`, but `native` was answered without `acts`");
+    }
     if (answer.outcome() == Answer::indeterminate) {
       return absl::InternalError("`native` was answered with indeterminate while all servers run: " + answer.reason());
     }

@@ -229,6 +229,7 @@ absl::Status LiveSystem::ConfigureNodes(bool restored) {
     Request request;
     request.mutable_node()->set_n(n);
     request.mutable_node()->set_restored(restored);
+    request.mutable_node()->set_cache(options_.cache);
     for (const Place& place : nodes_->places()) *request.mutable_node()->add_cluster() = place;
     request.mutable_node()->mutable_tuning()->insert(options_.tuning.begin(), options_.tuning.end());
     if (user_backup_ != nullptr) {

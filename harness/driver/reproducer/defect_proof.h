@@ -1,4 +1,7 @@
-// Writes a script that shows a defect (defect_script.h), and runs it before anybody reads it.
+// Finds a script that shows a defect (defect_script.h), makes it short, gives it a control, and runs it before anybody
+// reads it.
+//
+// If the run has left a record, the script repeats its acts. Otherwise it repeats the steps of the plan.
 
 #ifndef HARNESS_DRIVER_REPRODUCER_DEFECT_PROOF_H_
 #define HARNESS_DRIVER_REPRODUCER_DEFECT_PROOF_H_

@@ -1,8 +1,11 @@
 #include "harness/driver/reproducer/defect_script.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "harness/driver/driver_requests.h"
+#include "harness/driver/kept_evidence.h"
 #include "harness/driver/reproducer/defect_script_helpers.h"
+#include "harness/driver/reproducer/script_acts.h"
 #include "harness/driver/reproducer/script_snapshots.h"
 #include "harness/plan/step_text.h"
 #include "harness/plan/steps/step_kinds.h"
@@ -15,40 +18,60 @@ class Writer {
  public:
   Writer(const DefectScript& defect, LiveSystem* system) : defect_(defect), script_(defect, system) {}
 
-  absl::StatusOr<std::string> Write() {
-    const std::string& name = script_.system().description().name();
-    script_.Append(absl::StrCat(
-        "#!/usr/bin/env bash\n# ", name, " ", script_.system().description().version(), ": ", defect_.headline,
-        "\n#\n# Shows this without Holdfast, with servers on 127.0.0.1 that end with the script. Exit ",
-        "status: 1 if the defect\n# shows, 0 if it does not, 125 if the script can't run here.\n", "set -um\n",
-        defect_.programs.empty() ? "" : "PATH=" + ScriptText::Quoted(defect_.programs) + ":$PATH\n",
-        defect_.takes_power ? kScriptOwnMounts : "", "dir=", defect_.directory, kScriptHelpers));
-    if (defect_.takes_power)
-      script_.Line(absl::StrCat(kScriptDisks, "for n in ", nodes_.Nodes(), "; do new_disk $n; done"));
-    absl::Status status = DefineNodes();
-    if (!status.ok()) return status;
-    nodes_.StartAll(/*prepares=*/true);
-    if (defect_.compares_contents || defect_.compares_consumers) readers_.AddConsumers();
-    readers_.BeginReading();
-    if (status = clients_.BeginOwnCommands(); !status.ok()) return status;
-    for (int i = 0; i < defect_.plan.steps_size() && status.ok(); ++i) status = AddStep(defect_.plan.steps(i), i + 1);
-    if (!status.ok()) return status;
-    status = AddEnd();
+  absl::StatusOr<WrittenScript> Write() {
+    if (!defect_.is_recorded) script_.Define(kScriptEqual);
+    if (defect_.takes_power) {
+      script_.Define(kScriptDisks);
+      script_.Line(absl::StrCat("for n in ", nodes_.Nodes(), "; do new_disk $n; done"));
+    }
+    absl::Status status = Begin();
+    for (size_t i = 0; i < defect_.story.scenes.size() && status.ok(); ++i) status = AddScene(i);
+    if (status.ok() && defect_.is_recorded) acts_.End();
+    if (status.ok() && !defect_.is_recorded) status = AddEnd();
     if (!status.ok()) return status;
     script_.Append("\necho 'The defect did not show.'\n");
-    return script_.text();
+    return WrittenScript{.text = absl::StrCat(Head(), kScriptHelpers, "\n", script_.definitions(), script_.text()),
+                         .steps = script_.text(),
+                         .holds = acts_.holds()};
   }
 
  private:
-  // Defines how each node is started, and how its content is read.
-  absl::Status DefineNodes() {
+  std::string Head() const {
+    return absl::StrCat(
+        "#!/usr/bin/env bash\n# ", VersionsOf(script_.system().description()), ": ",
+        absl::StrReplaceAll(defect_.headline, {{"\n", " "}}),
+        "\n#\n# The steps follow the functions. The servers listen on 127.0.0.1, and end with the script.\n",
+        "# Exit status: 1 if the defect shows, 0 if it does not, 125 if the script can't run here.\n",
+        defect_.matters
+            ? "# With --control the script leaves out the step that matters, and the defect does not show.\n"
+            : "",
+        defect_.is_cut_short ? "# The time for making it shorter was over, so some of its steps may not matter.\n" : "",
+        "set -um\ncontrol=\n", defect_.matters ? "[ \"${1-}\" != --control ] || control=yes\n" : "",
+        defect_.programs.empty() ? "" : "PATH=" + ScriptText::Quoted(defect_.programs) + ":$PATH\n",
+        defect_.takes_power ? kScriptOwnMounts : "", "dir=", defect_.directory);
+  }
+
+  // Defines how each node is started and how its data is read, and starts the nodes and the clients.
+  absl::Status Begin() {
     for (const Place& place : nodes_.places()) {
-      script_.Title(absl::StrCat("Node ", place.n()));
-      absl::Status defined = nodes_.DefineServer(place.n(), /*restored=*/false);
-      if (!defined.ok()) return defined;
-      if (defined = readers_.DefineReaders(place.n()); !defined.ok()) return defined;
+      if (absl::Status defined = nodes_.DefineServer(place.n(), /*restored=*/false); !defined.ok()) return defined;
+      if (defect_.is_recorded) continue;
+      if (absl::Status defined = readers_.DefineReaders(place.n()); !defined.ok()) return defined;
     }
-    return absl::OkStatus();
+    nodes_.StartAll(/*prepares=*/true);
+    if (defect_.is_recorded) return acts_.DefineReaders();
+    if (defect_.compares_contents || defect_.compares_consumers) readers_.AddConsumers();
+    readers_.BeginReading();
+    return clients_.BeginOwnCommands();
+  }
+
+  absl::Status AddScene(size_t position) {
+    const std::optional<plan::Step>& step = defect_.story.scenes[position].step;
+    if (!step) return acts_.Add(position);
+    if (defect_.matters == position) script_.Line("\nif [ -z \"$control\" ]; then :");
+    absl::Status added = AddStep(*step, static_cast<int>(position) + 1);
+    if (defect_.matters == position) script_.Line("fi");
+    return added;
   }
 
   absl::Status AddStep(const plan::Step& step, int number) {
@@ -131,11 +154,12 @@ class Writer {
   ScriptReaders readers_{&script_, &nodes_};
   ScriptClients clients_{&script_, &nodes_};
   ScriptSnapshots snapshots_{&script_, &nodes_, &readers_, &clients_};
+  ScriptActs acts_{&script_, &nodes_, &snapshots_};
 };
 
 }  // namespace
 
-absl::StatusOr<std::string> WriteDefectScript(const DefectScript& defect, LiveSystem* system) {
+absl::StatusOr<WrittenScript> WriteDefectScript(const DefectScript& defect, LiveSystem* system) {
   return Writer(defect, system).Write();
 }
 

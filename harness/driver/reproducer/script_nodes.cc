@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "harness/driver/reproducer/defect_script_helpers.h"
 #include "harness/plan/step_text.h"
 
 namespace holdfast::driver {
@@ -25,7 +26,7 @@ std::map<std::string, std::string> Sorted(const Map& map) {
 ScriptNodes::ScriptNodes(ScriptText* script) : script_(*script) {
   for (Place place : script->system().nodes().places()) {
     place.set_dir(absl::StrCat(defect_.directory, "/n", place.n()));
-    places_.push_back(std::move(place));
+    if (place.n() <= defect_.story.nodes) places_.push_back(std::move(place));
   }
 }
 
@@ -34,13 +35,34 @@ absl::Status ScriptNodes::DefineServer(uint32_t n, bool restored) {
   request.mutable_node()->set_n(n);
   request.mutable_node()->set_restored(restored);
   for (const Place& place : places_) *request.mutable_node()->add_cluster() = place;
-  std::map<std::string, std::string> tuning;
-  for (const plan::Setting& setting : defect_.plan.settings()) tuning[setting.name()] = setting.value();
-  request.mutable_node()->mutable_tuning()->insert(tuning.begin(), tuning.end());
-  const absl::StatusOr<Answer> answer = script_.system().Ask(request);
+  request.mutable_node()->mutable_tuning()->insert(defect_.story.settings.begin(), defect_.story.settings.end());
+  return script_.system().description().records() ? DefineFromLines(request) : DefineFromCommand(request);
+}
+
+absl::Status ScriptNodes::DefineFromLines(const Request& node) {
+  const uint32_t n = node.node().n();
+  const std::optional<ScriptLines> server = script_.LinesFor(node);
+  Request usable;
+  usable.mutable_usable();
+  const std::optional<ScriptLines> ready = server ? script_.LinesFor(usable, n) : std::nullopt;
+  if (!ready) return absl::UnimplementedError("the driver has no command that starts such a server");
+  DefineLauncher(server->user());
+  Redefine(absl::StrCat("server_", n, "() {\n  ", absl::StrJoin(server->lines(), "\n  "), "\n}"), &servers_[n]);
+  Redefine(absl::StrCat("ready_", n, "() { ", absl::StrJoin(ready->lines(), " && "), "; }"), &checks_[n]);
+  return absl::OkStatus();
+}
+
+void ScriptNodes::Redefine(const std::string& function, std::string* defined) {
+  const std::string before = std::exchange(*defined, function);
+  if (before != function) before.empty() ? script_.Define(function) : script_.Line(function);
+}
+
+absl::Status ScriptNodes::DefineFromCommand(const Request& node) {
+  const uint32_t n = node.node().n();
+  const absl::StatusOr<Answer> answer = script_.system().Ask(node);
   if (!answer.ok()) return answer.status();
   const NodeCommand& command = answer->node();
-  if (std::exchange(has_launcher_, true) == false) DefineLauncher(command.user());
+  DefineLauncher(command.user());
   const std::string& directory = places_[n - 1].dir();
   std::string text = absl::StrCat("server_", n, "() {\n");
   for (const auto& [name, content] : Sorted(command.files())) {
@@ -57,7 +79,7 @@ absl::Status ScriptNodes::DefineServer(uint32_t n, bool restored) {
     absl::StrAppend(&text, "  export ", name, "=", ScriptText::Quoted(value), "\n");
   }
   absl::StrAppend(&text, "  run_in ", directory, " ", Words(command.command()), "\n}");
-  if (std::exchange(servers_[n], text) != text) script_.Line(text);
+  Redefine(text, &servers_[n]);
   DefineReadiness(n, command.ready());
   return absl::OkStatus();
 }
@@ -69,14 +91,24 @@ std::string ScriptNodes::Nodes() const {
 void ScriptNodes::StartAll(bool prepares) {
   for (const Place& place : places_) up_.insert(place.n());
   if (prepares) script_.Title("The cluster");
-  script_.Line(absl::StrCat("for n in ", Nodes(), "; do mkdir -p \"$dir/n$n\"; start $n; done"));
-  script_.Line(absl::StrCat("for n in ", Nodes(), "; do await ready_$n; done"));
+  for (const Place& place : places_) script_.Line(absl::StrCat("start ", place.n()));
+  script_.Define(kScriptServes);
+  for (const Place& place : places_) script_.Line(absl::StrCat("serves ", place.n(), " || exit 125"));
   Request setup;
-  setup.mutable_setup()->set_objects(1);
+  setup.mutable_setup()->set_objects(defect_.is_recorded ? 0 : 1);
   setup.mutable_setup()->set_replicas(static_cast<uint32_t>(places_.size()));
   if (prepares) has_setup_ = script_.DefineFunction("setup", setup);
   const bool sets_up = prepares || script_.system().description().restore_ends_online();
   if (sets_up && has_setup_) script_.Line("await setup");
+}
+
+void ScriptNodes::StartOrFail(const std::string& sentence) {
+  for (const Place& place : places_) {
+    up_.insert(place.n());
+    script_.Line(
+        absl::StrCat("start ", place.n(), "; serves ", place.n(), " || defect ", ScriptText::Quoted(sentence)));
+  }
+  if (has_setup_) script_.Line("await setup");
 }
 
 void ScriptNodes::StopAll() {
@@ -143,13 +175,11 @@ void ScriptNodes::EndFaults() {
 }
 
 void ScriptNodes::DefineLauncher(const std::string& user) {
-  script_.Line("run_in() {\n  cd \"$1\" || exit\n  shift");
-  if (!user.empty()) {
-    script_.Line(absl::StrCat("  if [ \"$(id -u)\" = 0 ]; then\n    chown -R ", user,
-                              ": .\n    set -- setpriv --reuid=", user, " --regid=\"$(id -g ", user,
-                              ")\" --clear-groups \"$@\"\n  fi"));
-  }
-  script_.Line("  exec \"$@\"\n}");
+  const std::string changes_user =
+      absl::StrCat("  if [ \"$(id -u)\" = 0 ]; then\n    chown -R ", user, ": .\n    set -- setpriv --reuid=", user,
+                   " --regid=\"$(id -g ", user, ")\" --clear-groups \"$@\"\n  fi\n");
+  script_.Define(
+      absl::StrCat("run_in() {\n  cd \"$1\" || exit\n  shift\n", user.empty() ? "" : changes_user, "  exec \"$@\"\n}"));
 }
 
 void ScriptNodes::DefineReadiness(uint32_t n, const NodeCommand::Ready& ready) {
@@ -164,8 +194,7 @@ void ScriptNodes::DefineReadiness(uint32_t n, const NodeCommand::Ready& ready) {
   } else if (ready.kind() == NodeCommand::Ready::log) {
     check = absl::StrCat("grep -qF ", ScriptText::Quoted(ready.text()), " ", place.dir(), ".log");
   }
-  const std::string text = absl::StrCat("ready_", n, "() { ", check, "; }");
-  if (std::exchange(checks_[n], text) != text) script_.Line(text);
+  Redefine(absl::StrCat("ready_", n, "() { ", check, "; }"), &checks_[n]);
 }
 
 void ScriptNodes::Resume(uint32_t n) {

@@ -32,11 +32,18 @@ class ScriptNodes {
   // `prepares` is set for the first start. REQUIRES: no node is up.
   void StartAll(bool prepares);
   void StopAll();
+  // Starts the nodes that are down, and ends the script with the defect if one of them ends. REQUIRES: is_recorded.
+  void StartOrFail(const std::string& sentence);
   // Unimplemented: the fault is no pause, crash or restart.
   absl::Status AddFault(const fault::Fault& fault);
   void EndFaults();
 
  private:
+  absl::Status DefineFromLines(const Request& node);
+  // Takes the server as the driver starts it for Holdfast.
+  absl::Status DefineFromCommand(const Request& node);
+  // Nodes may start in another way after a restore, so that a later definition stands among the steps.
+  void Redefine(const std::string& function, std::string* defined);
   // Defines run_in, which runs a program in a node's directory. Root does so as the user that the system wants.
   void DefineLauncher(const std::string& user);
   void DefineReadiness(uint32_t n, const NodeCommand::Ready& ready);
@@ -50,7 +57,6 @@ class ScriptNodes {
   std::map<uint32_t, std::string> checks_;   // likewise
   std::set<uint32_t> up_;
   std::set<uint32_t> paused_;
-  bool has_launcher_ = false;
   bool has_setup_ = false;  // the driver has lines for it
 };
 

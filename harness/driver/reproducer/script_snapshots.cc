@@ -64,7 +64,11 @@ std::optional<std::string> ScriptSnapshots::RestoreCommand(const std::string& pa
     }
     const std::optional<ScriptLines> lines = script_.LinesFor(request);
     if (!lines) return std::nullopt;
-    for (const std::string& line : lines->lines()) commands.push_back(absl::StrCat(line, " >/dev/null 2>&1"));
+    for (const std::string& line : lines->lines()) {
+      if (line == "true" && !commands.empty()) continue;
+      // The error of a tool tells the defects of a recorded story apart.
+      commands.push_back(defect_.is_recorded ? line : absl::StrCat(line, " >/dev/null 2>&1"));
+    }
     if (online) break;
   }
   return absl::StrJoin(commands, " &&\n  ");

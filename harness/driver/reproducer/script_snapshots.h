@@ -27,11 +27,12 @@ class ScriptSnapshots {
   // Restores each snapshot whose rows are known and that no step has restored.
   absl::Status RestoreTheRest();
 
- private:
   std::string PathOf(uint32_t snapshot) const;
-  absl::Status Save(uint32_t snapshot);
   // Returns the command that restores a snapshot on all nodes, or nullopt if the driver has none.
   std::optional<std::string> RestoreCommand(const std::string& path, bool online);
+
+ private:
+  absl::Status Save(uint32_t snapshot);
   // As in the plan, the whole snapshot is restored only if the system refuses the truncated one.
   absl::Status AddRestoreCommands(uint32_t snapshot, uint32_t truncated_permille, bool online);
   // Adds the part of an offline restore that the running cluster takes.

@@ -3,13 +3,19 @@
 #include <algorithm>
 #include <cctype>
 #include <string_view>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 
 namespace holdfast::driver {
+
+void ScriptText::Define(const std::string& functions) {
+  if (!functions.empty() && defined_.insert(functions).second) absl::StrAppend(&definitions_, functions, "\n");
+}
 
 void ScriptText::Line(const std::string& line) { absl::StrAppend(&text_, line, "\n"); }
 
@@ -31,15 +37,16 @@ std::optional<ScriptLines> ScriptText::LinesFor(const Script& wanted) {
   *script.mutable_script() = wanted;
   const absl::StatusOr<Answer> answer = system_.Ask(script);
   if (!answer.ok() || answer->script().lines().empty()) return std::nullopt;
-  const std::string& functions = answer->script().functions();
-  if (!functions.empty() && functions_.insert(functions).second) Line(functions);
+  std::vector<std::string> paragraphs = {answer->script().functions()};
+  if (system_.description().records()) paragraphs = absl::StrSplit(answer->script().functions(), "\n\n");
+  for (const std::string& functions : paragraphs) Define(functions);
   return answer->script();
 }
 
 bool ScriptText::DefineFunction(const std::string& name, const Request& request) {
   const std::optional<ScriptLines> lines = LinesFor(request);
   if (!lines) return false;
-  Line(absl::StrCat(name, "() {\n  ", absl::StrJoin(lines->lines(), " &&\n  "), "\n}"));
+  Define(absl::StrCat(name, "() {\n  ", absl::StrJoin(lines->lines(), " &&\n  "), "\n}"));
   return true;
 }
 

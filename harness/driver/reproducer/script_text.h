@@ -21,15 +21,18 @@ class ScriptText {
 
   const DefectScript& defect() const { return defect_; }
   LiveSystem& system() const { return system_; }
+  const std::string& definitions() const { return definitions_; }
   const std::string& text() const { return text_; }
 
+  // Puts functions of the shell before all steps, unless the same text is there already.
+  void Define(const std::string& functions);
   void Append(const std::string& text) { text_ += text; }
   void Line(const std::string& line);
   void Title(const std::string& title);
   // Returns a time of the plan as the argument of `sleep`.
   std::string Seconds(uint64_t us) const;
 
-  // Returns the driver's lines for a request, or nullopt if it has none. Functions that they need are appended once.
+  // Returns the driver's lines for a request, or nullopt if it has none. It defines the functions that they need.
   std::optional<ScriptLines> LinesFor(const Request& request, uint32_t node = 0);
   std::optional<ScriptLines> LinesFor(const Script& wanted);
   // Defines a function that makes the request. Returns false if the driver has no lines for it.
@@ -41,8 +44,9 @@ class ScriptText {
  private:
   const DefectScript& defect_;
   LiveSystem& system_;
+  std::string definitions_;
   std::string text_;
-  std::set<std::string> functions_;  // the driver's own ones that the script has
+  std::set<std::string> defined_;
 };
 
 }  // namespace holdfast::driver

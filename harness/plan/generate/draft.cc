@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/plan/generate/fit_profile.h"
+#include "harness/plan/generate/round_draft.h"
 #include "harness/plan/generate/split_draft.h"
 #include "sut/base/check.h"
 
@@ -88,6 +89,11 @@ Draft::Draft(uint64_t seed, const Profile& profile, const Capabilities& system)
       tables_(this),
       faults_(this),
       disks_(this) {
+  // A restore of several nodes takes three times as long, and most of that time goes into copies for the replicas.
+  if (HasRounds(*this) && std::ranges::count(system.cluster_sizes, 1) > 0 && SideDraw(0x6f6e65) % 4 != 0) {
+    plan_.mutable_shape()->set_nodes(1);
+    plan_.mutable_shape()->set_replication_factor(1);
+  }
   DrawOptions();
   KeepKnownOptions(system, plan_.mutable_options());
   DrawSettings();

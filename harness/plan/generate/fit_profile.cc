@@ -145,6 +145,7 @@ Profile FitProfile(const Profile& profile, const Capabilities& system) {
   if (!system.snapshots || !system.snapshots->keeps_history) fitted.history_permille = fitted.relay_permille = 0;
   if (!system.snapshots) fitted.large_load_permille = 0;
   if (!system.snapshots) fitted.snapshots = fitted.restores = fitted.drops = {};
+  if (system.families.empty() || fitted.restores.max == 0) fitted.rounds_permille = 0;
   if (system.has_workloads()) {
     // Workloads need time between the steps. Such systems also have many settings, of which a plan changes a few.
     fitted.duration_us = {3 * fitted.duration_us.min, 3 * fitted.duration_us.max};

@@ -8,6 +8,7 @@
 #include "harness/plan/generate/fit_profile.h"
 #include "harness/plan/generate/rare_draft.h"
 #include "harness/plan/generate/relay_draft.h"
+#include "harness/plan/generate/round_draft.h"
 #include "harness/plan/generate/schedule_draft.h"
 #include "harness/plan/generate/split_draft.h"
 #include "harness/plan/generate/themes.h"
@@ -125,6 +126,7 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   const bool breaks_disks = profile.disk_permille > 0 && draft.swarm().has(Kind::kDiskError);
   const bool quiet = !draft.faults().can_crash() && !draft.faults().can_partition() &&
                      !draft.swarm().has(Kind::kWeather) && !draft.swarm().has(Kind::kPause) && !breaks_disks;
+  if (HasRounds(draft)) return {.plan = DraftRounds(&draft), .themes = {}};
   // First, so that the budget counts their snapshots and faults.
   if (system.has_workloads()) AddWorkloads(&draft);
   Budget budget{.client_operations = draw(profile.client_operations),
@@ -166,8 +168,10 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   return generated;
 }
 
-Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system) {
-  return GenerateWithThemes(seed, profile, system).plan;
+Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system, const Steering& steering) {
+  Plan plan = GenerateWithThemes(seed, profile, system).plan;
+  Steer(steering, system, &plan);
+  return plan;
 }
 
 }  // namespace holdfast::plan

@@ -1,8 +1,8 @@
 // Random plans.
 //
-// Contract: a plan is a function of seed, profile and system; it validates for the system; what it holds keeps to the
-// profile's sizes. Plans for campaigns come straight from the seed; the RapidCheck generator draws seeds and shrinks
-// with the same reductions that minimise findings.
+// Contract: a plan is a function of seed, profile, system and steering; it validates for the system; what it holds
+// keeps to the profile's sizes. Plans for campaigns come straight from the seed; the RapidCheck generator draws seeds
+// and shrinks with the same reductions that minimise findings.
 
 #ifndef HARNESS_PLAN_GENERATE_GENERATOR_H_
 #define HARNESS_PLAN_GENERATE_GENERATOR_H_
@@ -12,13 +12,14 @@
 
 #include "harness/plan/capabilities.h"
 #include "harness/plan/generate/profile.h"
+#include "harness/plan/generate/steering.h"
 #include "harness/plan/plan.pb.h"
 
 namespace holdfast::plan {
 
-Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system);
+Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system, const Steering& steering = {});
 
-// The same, and which themes it was woven from.
+// The same before it is steered, and which themes it was woven from.
 struct GeneratedPlan {
   Plan plan;
   std::vector<Theme> themes;

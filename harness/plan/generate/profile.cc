@@ -261,6 +261,7 @@ Profile GeneralProfile() {
   profile.old_read_permille = 400;
   profile.truncated_permille = 200;
   profile.leases = {0, 2};
+  profile.rounds_permille = 750;
   SwitchOff(&profile, {{Kind::kPause, 100}});
   return profile;
 }

@@ -165,6 +165,7 @@ struct Profile {
   uint32_t split_permille = 0;                      // plans whose tablets split
   uint32_t rare_permille = 0;                       // plans with one of the situations in rare_draft.h
   uint32_t relay_permille = 0;                      // plans with the relays of relay_draft.h
+  uint32_t rounds_permille = 0;                     // plans of round_draft.h, if the system names its commands
   Range leases = {};                                // each with some rows
   bool skips_epilogue = false;                      // plans end without restores and without a crash of all nodes
 

@@ -1,6 +1,10 @@
 // Clients that work in the background of a plan.
 
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "faults/refuse.h"
 #include "harness/plan/steps/step_kinds.h"
 
@@ -18,6 +22,12 @@ class BeginWorkload final : public StepKind {
     status.Update(CheckRange("slow_permille", workload.slow_permille(), 0, 1'000));
     status.Update(CheckRange("large_permille", workload.large_permille(), 0, 1'000));
     status.Update(plan->CheckDelay("rest_us", workload.rest_us()));
+    status.Update(CheckRange("objects", workload.objects(), 0, 1'000));
+    for (const std::string& name : workload.commands()) {
+      const auto has = [&name](const CommandFamily& family) { return std::ranges::count(family.commands, name) > 0; };
+      if (std::ranges::any_of(plan->system.families, has)) continue;
+      status.Update(faults::Refuse(plan->system.name, " has no command \"", absl::CHexEscape(name), "\""));
+    }
     return status;
   }
   std::string Text(const Step& step, faults::Words /*words*/) const override {
@@ -26,7 +36,8 @@ class BeginWorkload final : public StepKind {
                        : workload.kind() == Workload::COUNTERS   ? "increments of counters"
                                                                  : "commands of the system's own";
     return absl::StrCat("from now on, ", workload.clients(),
-                        workload.clients() == 1 ? " client sends " : " clients send ", work);
+                        workload.clients() == 1 ? " client sends " : " clients send ", work,
+                        workload.commands().empty() ? "" : ": ", absl::StrJoin(workload.commands(), ", "));
   }
   bool Simplify(Step* step) const override {
     Workload* const workload = step->mutable_workload();

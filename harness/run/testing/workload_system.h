@@ -92,7 +92,7 @@ class WorkloadCluster final : public PlainCluster, public Workloads {
           .outcome = history::Outcome::kOk, .value = data_.counters[key] += times - times / 10, .refused = times / 10};
     });
   }
-  void SendOwnCommand(uint32_t space, uint32_t seed, Done done) override {
+  void SendOwnCommand(uint32_t space, uint32_t seed, const plan::Workload& /*options*/, Done done) override {
     Serve(done, [this, space, seed] {
       data_.things[{space, seed % 4}] = absl::StrCat(seed);
       return Ok();

@@ -90,17 +90,22 @@ class OwnCommands final : public Workload {
     judge_->OnCommand(turn->space);
     const auto seed = static_cast<uint32_t>(client->random.Next());
     system_->SendOwnCommand(
-        turn->space, seed, [this, turn, seed, done = std::move(done)](const Workloads::Reply& reply) {
+        turn->space, seed, client->options, [this, turn, seed, done = std::move(done)](const Workloads::Reply& reply) {
           run_->timeline.Add(run_->cluster->NowUs(),
                              absl::StrCat("  space ", turn->space, ", seed ", seed, ": ", reply.message));
           judge_->OnAnswer(turn->space, reply.message);
-          if (reply.ok()) counters()->set_own_commands(counters()->own_commands() + 1);
+          if (reply.ok() && reply.refused == 0) counters()->set_own_commands(counters()->own_commands() + 1);
+          if (reply.outcome == history::Outcome::kFail || reply.refused > 0) {
+            counters()->set_own_commands_refused(counters()->own_commands_refused() + 1);
+          }
+          for (const std::string& name : reply.commands) run_->commands.OnCommand(name);
           if (reply.outcome == history::Outcome::kIndeterminate) {
             // The command may take effect at any time, so the space is given up.
             spaces_.erase(turn->space);
             *turn = {.space = turn->resting};
           }
-          done(reply);
+          // A refusal is no sign that the system is down, so the client does not slow down.
+          done(reply.refused > 0 ? Workloads::Reply{.outcome = history::Outcome::kOk} : reply);
         });
   }
 
@@ -108,8 +113,13 @@ class OwnCommands final : public Workload {
     run_->timeline.Add(run_->cluster->NowUs(),
                        absl::StrCat("  space ", space, " holds ", reply.rows.size(), " things"));
     if (IsStopped(*run_)) return;
+    Evidence evidence{.space = space};
+    if (judge_->Expects(space)) evidence.expected = judge_->ExpectedIn(space);
     for (const std::string& text : reply.contradictions) Judged(judge_->OnContradiction(space, text));
     Judged(judge_->OnRead(space, reply.rows));
+    if (run_->violations.empty()) return;
+    evidence.seen = reply.rows;
+    run_->evidence = std::move(evidence);
   }
 
   absl::Status ReadNodes(int64_t deadline_us, Nodes* nodes) {

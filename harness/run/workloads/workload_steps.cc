@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/plan/command_phases.h"
 #include "harness/plan/step_text.h"
 
 namespace holdfast::run {
@@ -16,6 +17,7 @@ constexpr size_t kProceduresWaitingMax = 3;
 constexpr int64_t kBackOffUs = 50'000;
 constexpr uint32_t kFailuresWithoutBackOff = 3;
 constexpr uint32_t kFailuresCountedMax = 12;
+constexpr uint64_t kHurry = 4;
 constexpr int64_t kAfterHealUs = 2'000'000;
 // While faults last, the plan waits for so long for data that can't be read.
 constexpr int64_t kReadUnderFaultsUs = 30'000'000;
@@ -72,7 +74,10 @@ void WorkloadSteps::CallNext(Client* client) {
     const int64_t back_off_us =
         kBackOffUs *
         (std::clamp(client->failures, kFailuresWithoutBackOff, kFailuresCountedMax) - kFailuresWithoutBackOff);
-    again_in(back_off_us + static_cast<int64_t>(client->state.random.NextBelow(client->state.options.rest_us() + 1)));
+    // Backups and procedures are over in a moment, so chosen commands follow each other faster meanwhile.
+    const bool hurries = !client->state.options.commands().empty() && run_->commands.IsInPhase();
+    const uint64_t rest_us = client->state.random.NextBelow(client->state.options.rest_us() + 1);
+    again_in(back_off_us + static_cast<int64_t>(hurries ? rest_us / kHurry : rest_us));
   });
 }
 
@@ -88,9 +93,12 @@ void WorkloadSteps::AddProcedure(const plan::Step& step, uint32_t number) {
 void WorkloadSteps::OperateNext() {
   const Procedure& next = procedures_.front();
   const auto seed = static_cast<uint32_t>(sut::Mix({run_->plan.seed(), next.step.salt()}));
+  run_->commands.OnEvent(next.step.procedure().name());
+  run_->commands.Begin(next.step.procedure().name());
   run_->cluster->workloads()->Operate(
       next.step.procedure().name(), next.node, seed, [this](const Workloads::Reply& reply) {
         const OpenOperation ended = run_->open.extract(procedures_.front().open).mapped();
+        run_->commands.End(procedures_.front().step.procedure().name());
         procedures_.pop_front();
         const std::string outcome = reply.ok() ? "ok" : reply.message;
         EndInTimeline(run_, ended, outcome, absl::StrCat("  ", ended.text, " ended: ", outcome));
@@ -108,6 +116,8 @@ void WorkloadSteps::OperateNext() {
 void WorkloadSteps::OnAsked(const CatalogueCall& call) {
   ++open_requests_;
   if (call.kind != check::CatalogueOperation::Kind::kCreate) return;
+  run_->commands.OnEvent(plan::kBeforeBackup);
+  run_->commands.Begin(plan::kDuringBackup);
   for (auto& [name, kind] : kinds_) {
     if (!kind.unread_restore) kind.workload->OnSaving(call.snapshot);
   }
@@ -116,8 +126,14 @@ void WorkloadSteps::OnAsked(const CatalogueCall& call) {
 void WorkloadSteps::OnAnswered(const CatalogueCall& call, const CatalogueResult& result) {
   --open_requests_;
   if (run_->cluster->workloads() == nullptr) return;
-  if (call.kind == check::CatalogueOperation::Kind::kCreate) how_made_[call.snapshot] = result.message;
-  if (call.kind == check::CatalogueOperation::Kind::kRestore) BlameRestore(call.snapshot);
+  if (call.kind == check::CatalogueOperation::Kind::kCreate) {
+    how_made_[call.snapshot] = result.message;
+    run_->commands.End(plan::kDuringBackup);
+  }
+  if (call.kind == check::CatalogueOperation::Kind::kRestore) {
+    BlameRestore(call.snapshot);
+    run_->commands.OnRestore();
+  }
   for (auto& [name, kind] : kinds_) {
     if (call.kind == check::CatalogueOperation::Kind::kCreate) kind.workload->OnSaved(call.snapshot, result);
     if (call.kind == check::CatalogueOperation::Kind::kRestore && result.outcome != history::Outcome::kFail) {
@@ -186,6 +202,7 @@ void WorkloadSteps::BlameRestore(uint32_t snapshot) {
   const std::string& how = how_made_.at(snapshot);
   check::Violation& violation = run_->violations.front();
   violation.facts.emplace_back("restored", snapshot);
+  run_->evidence.snapshot = snapshot;
   if (!how.empty()) violation.facts.emplace_back("backup", how);
   std::vector<std::string>& evidence = violation.evidence;
   const bool is_told = how.empty() || std::ranges::count(evidence, how) > 0;

@@ -8,6 +8,7 @@
     settings   the flags that plans choose at random
     grammar    random native commands from templates
     content    rows, and contents that can be compared
+    record     notes of what was really done, for the scripts of findings
     sample     the sample database for tests of users' backups
 """
 from holdfast_sdk.driver import Driver

@@ -18,8 +18,8 @@ def read_request(fields: Mapping[str, object]) -> Request:
 
 def write(answer: Mapping[str, object]) -> str:
     """Returns one line without its end. Fields of messages that have their defaults are left out."""
-    return json.dumps(answer, default=lambda message: {name.rstrip("_"): value
-                                                       for name, value in vars(message).items() if value})
+    return json.dumps(answer, default=lambda message: {name.rstrip("_"): value for name, value in vars(message).items()
+                                                       if value and value != getattr(type(message), name, None)})
 
 
 def _read_message(message: type, fields: object) -> object:

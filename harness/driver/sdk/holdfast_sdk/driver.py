@@ -20,9 +20,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast_sdk import _json
-from holdfast_sdk.messages import (Calls, Connect, DeleteSnapshot, Invoke, Op, Rows, Scan, Setup, Usable, Watch,
-                                   WatchNews)
+from holdfast_sdk import _json, record
+from holdfast_sdk.messages import (Calls, Connect, DeleteSnapshot, Invoke, Keep, Op, Rows, Scan, Setup, Usable,
+                                   Watch, WatchNews)
 from holdfast_sdk.outcomes import Refused, Uncertain, UnknownCall
 
 SCAN_SESSION = 2**32 - 1  # No client of Holdfast has this number.
@@ -68,6 +68,13 @@ class Driver(Calls):
             shutil.rmtree(call.path)
         else:
             Path(call.path).unlink(missing_ok=True)
+
+    def copy_snapshot(self, call: Keep) -> None:
+        """Does the work of `keep` for a snapshot whose file or directory has all that a restore needs."""
+        if os.path.isdir(call.path):
+            shutil.copytree(call.path, call.to + "/backup", symlinks=True)
+        elif call.path:
+            shutil.copyfile(call.path, call.to + "/backup")
 
     # --- Watches.
 
@@ -145,7 +152,10 @@ class _Server:
     def _answer(self, call: _Call) -> None:
         if call.id not in self._open:
             return  # Its time was over before its turn came.
+        notes = record.begin_notes()
         answer = self._carry_out(call)
+        if notes.acts:
+            answer["acts"] = list(notes.acts)
         if self._open.pop(call.id, None) is None:
             return
         begun = answer.get("watch")

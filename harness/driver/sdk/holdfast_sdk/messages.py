@@ -11,6 +11,25 @@ from holdfast_sdk.outcomes import UnknownCall
 
 
 @dataclass
+class Act:
+    @dataclass
+    class Typed:
+        client: str = ""
+        text: str = ""
+        name: str = ""
+        refused: bool = False
+
+    at_us: int = 0
+    command: Act.Typed | None = None
+    maintain: Maintain | None = None
+    mark: Literal["mark_missing", "backup_begins", "backup_ends"] = "mark_missing"
+    crash: int = 0
+    restore: int = 0
+    space: int = 0
+    snapshot: int = 0
+
+
+@dataclass
 class Agreed:
     on: str = ""
 
@@ -162,6 +181,23 @@ class Description:
         nodes: int = 0
         procedures: list[str] = field(default_factory=list)
 
+    @dataclass
+    class Needs:
+        nodes: int = 0
+        tuning: dict[str, str] = field(default_factory=dict)
+
+    @dataclass
+    class Family:
+        name: str = ""
+        commands: list[str] = field(default_factory=list)
+        needs: list[Description.Needs] = field(default_factory=list)
+
+    @dataclass
+    class Limit:
+        procedure: str = ""
+        needs: list[Description.Needs] = field(default_factory=list)
+        only_in_written_plans: bool = False
+
     name: str = ""
     version: str = ""
     missing_packages: list[str] = field(default_factory=list)
@@ -203,6 +239,9 @@ class Description:
     tools: list[Description.Tool] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     variants: list[Description.Variant] = field(default_factory=list)
+    families: list[Description.Family] = field(default_factory=list)
+    limits: list[Description.Limit] = field(default_factory=list)
+    records: bool = False
 
 
 @dataclass
@@ -229,6 +268,19 @@ class Invoked:
     revision: int = 0
     refused: bool = False
     unchanged: bool = False
+
+
+@dataclass
+class Keep:
+    @dataclass
+    class Difference:
+        key: str = ""
+        expected: str = ""
+        seen: str = ""
+
+    to: str = ""
+    path: str = ""
+    differences: list[Keep.Difference] = field(default_factory=list)
 
 
 @dataclass
@@ -264,6 +316,8 @@ class Move:
 class Native:
     seed: int = 0
     space: int = 0
+    commands: list[str] = field(default_factory=list)
+    objects: int = 0
 
 
 @dataclass
@@ -284,6 +338,7 @@ class Node:
     tuning: dict[str, str] = field(default_factory=dict)
     restored: bool = False
     user_backup: Node.UserBackup | None = None
+    cache: str = ""
 
 
 @dataclass
@@ -355,6 +410,14 @@ class Provide:
 
 
 @dataclass
+class Record:
+    acts: list[Act] = field(default_factory=list)
+    versions: str = ""
+    snapshot: int = 0
+    space: int = 0
+
+
+@dataclass
 class Replica:
     n: int = 0
     object: int = 0
@@ -400,6 +463,7 @@ class Request:
     agreement: Agreement | None = None
     shown: Shown | None = None
     script: Script | None = None
+    keep: Keep | None = None
 
 
 @dataclass
@@ -440,13 +504,25 @@ class Script:
     times: int = 0
     keys: int = 0
     value_bytes: int = 0
+    kind: str = ""
+    hold: int = 0
+    relay_port: int = 0
 
 
 @dataclass
 class ScriptLines:
+    @dataclass
+    class Hold:
+        text: str = ""
+        nth: int = 0
+        moment: str = ""
+
     lines: list[str] = field(default_factory=list)
     repeats: bool = False
     functions: str = ""
+    user: str = ""
+    holds: list[ScriptLines.Hold] = field(default_factory=list)
+    saves_beginning: bool = False
 
 
 @dataclass
@@ -659,4 +735,7 @@ class Calls:
         raise UnknownCall
 
     def script(self, call: Script, deadline: float) -> ScriptLines:
+        raise UnknownCall
+
+    def keep(self, call: Keep, deadline: float) -> None:
         raise UnknownCall
