@@ -17,6 +17,7 @@ from pathlib import Path
 
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk.polling import poll
+from holdfast_sdk.record import notes
 from holdfast_sdk.tools import ToolTimedOut
 from postgres_cluster import LAG_S_MAX, WRITE_TO_LOG, Cluster, Connection, query, timeline_of, value
 from postgres_content import Content
@@ -111,7 +112,7 @@ def _is_archived(snapshot: Snapshot) -> bool:
     return True
 
 
-def _copy(source: str, target: str, deadline: float) -> str:
+def copy_backup(source: str, target: str, deadline: float) -> str:
     os.makedirs(target, exist_ok=True)
     run(["cp", "-a", *(str(part) for part in Path(source).iterdir()), target], deadline)
     for link in list(Path(target, "data/pg_tblspc").iterdir()):
@@ -166,12 +167,15 @@ class Backups:
             n = cluster.primary  # The backup of a standby may end before commits that were confirmed.
         if cluster.tuning["backup"] == "incremental" and self._previous is None:
             self.take(cluster, n, deadline)
+            notes().procedure("backup", 1)
             cluster.gate.let_pass(COMMANDS_BETWEEN_BACKUPS)
+        notes().mark("backup_begins")
         backup = self.take(cluster, n, deadline)
         with cluster.session() as connection:
             with cluster.gate.closed(deadline):
                 targets = self._mark(connection, os.path.basename(backup.path))
-                content = Content().read_node(cluster, cluster.primary, connection) if has_mark else None
+                notes().mark("backup_ends")
+                content = Content(cluster).read_node(cluster.primary, connection) if has_mark else None
             targets["switch"] = value(connection, "SELECT pg_switch_wal()")
             snapshot = Snapshot(backup, cluster.servers.archive, timeline_of(connection), targets)
         cluster.wait("the log is archived", lambda: _is_archived(snapshot), min(deadline, time.time() + 3 * LAG_S_MAX))
@@ -270,7 +274,7 @@ class Backups:
             except Refused as error:
                 raise Refused(f"{LINKED if backup.was_linked else backup.how}: {error}") from error
         if len(chain) == 1:
-            _copy(snapshot.backup.path, directory, deadline)
+            copy_backup(snapshot.backup.path, directory, deadline)
         else:
             self._reconstruct(cluster, chain, directory, deadline)
         self._previous = snapshot.backup
@@ -292,14 +296,14 @@ class Backups:
         paths = [backup.path for backup in chain]
         options = {"copy-file-range": ["--copy-file-range"], "link": ["--link"], "link-originals": ["--link"]}
         if mode == "link":
-            paths = [_copy(path, f"{scratch}/{i}", deadline) for i, path in enumerate(paths)]
+            paths = [copy_backup(path, f"{scratch}/{i}", deadline) for i, path in enumerate(paths)]
         while mode == "stepwise" and len(paths) > 2:
             paths[:2] = [_combine(paths[:2], f"{scratch}/{len(paths)}", [], deadline)]
         is_same_disk = os.stat(scratch).st_dev == os.stat(directory).st_dev
         result = _combine(paths, directory if is_same_disk else scratch + "/result", options.get(mode, []), deadline)
         _verify(result, chain[-1].has_log, deadline)
         if not is_same_disk:
-            _copy(result, directory, deadline)
+            copy_backup(result, directory, deadline)
         elif mode == "link-originals":
             for backup in chain:
                 backup.was_linked = True

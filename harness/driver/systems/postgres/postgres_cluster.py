@@ -180,6 +180,7 @@ class Cluster:
         """Finds the primary among servers that have just been started."""
         make_server_directory(self.servers.store)
         make_server_directory(self.servers.archive)
+        make_server_directory(self.servers.rows)
         self.primary = self.primary or next((n for n in self.servers.places if self._is_primary(n)), 0)
 
     def retire(self) -> None:

@@ -9,7 +9,10 @@ REQUIRES: no own command runs in the spaces that are read.
 from __future__ import annotations
 
 import contextlib
+import hashlib
+import os
 import re
+import threading
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -109,10 +112,16 @@ def _digest(columns: str | None) -> str:
     return f"concat(count(*), ' rows', ', hash ' || sum(hashtext(ROW({columns or ''})::text)))"
 
 
+def rows_file(folder: str, key: str, digest: str) -> str:
+    """Returns the file that has the rows behind the digest of a table."""
+    return f"{folder}/{hashlib.sha1(f'{key} {digest}'.encode()).hexdigest()}"
+
+
 class Content:
     """The content of one space, or of all for 0. With `checks`, tables are compared with their indexes and maps."""
 
-    def __init__(self, space: int = 0, checks: bool = False) -> None:
+    def __init__(self, cluster: Cluster, space: int = 0, checks: bool = False) -> None:
+        self._cluster = cluster
         self.things: dict[str, str] = {}
         self.contradictions: list[str] = []
         self._space = {"space": str(space or "[0-9]+")}
@@ -121,12 +130,12 @@ class Content:
     def answer(self) -> pb.Rows:
         return pb.Rows(as_rows(self.things.items()), contradictions=self.contradictions)
 
-    def read_node(self, cluster: Cluster, n: int, connection: Connection) -> Content:
+    def read_node(self, n: int, connection: Connection) -> Content:
         self.read_database(connection)
         for database, tablespace in query(connection, DATABASES, self._space):
             self.things[f"database: {database}"] = tablespace
             try:
-                with contextlib.closing(cluster.open(n, database)) as other:
+                with contextlib.closing(self._cluster.open(n, database)) as other:
                     self.read_database(other, database + ".")
             except Refused as error:
                 if not re.search("is missing|could not (open|read)|invalid page|cache lookup", str(error)):
@@ -146,6 +155,7 @@ class Content:
                 if table.keeps_rows:
                     digest = value(connection, f"SELECT {_digest(table.columns)} FROM ONLY {table.name}")
                     self.things[f"table: {name}"] = digest
+                    self._save_rows(connection, table, rows_file(self._cluster.servers.rows, f"table: {name}", digest))
                 if self._checks:
                     self._compare_scans(connection, table, name)
                     self._check_storage(connection, table, name)
@@ -156,6 +166,14 @@ class Content:
         self.things = {key: text for key, text in self.things.items() if not key.startswith("prepared")}
         for table in ("kv", "lists"):
             self.things[f"table: {table}"] = value(connection, f"SELECT {_digest(table + '.*')} FROM {table}")
+
+    @staticmethod
+    def _save_rows(connection: Connection, table: Table, file: str) -> None:
+        """A finding can then show which rows differ. The file is outside the node's disk, where no fault strikes."""
+        if not os.path.exists(file):
+            draft = f"{file}.{threading.get_ident()}"
+            query(connection, f"COPY (SELECT ROW({table.columns or ''})::text FROM ONLY {table.name}) TO %s", [draft])
+            os.replace(draft, file)
 
     @contextlib.contextmanager
     def _noting_damage(self, name: str) -> Iterator[None]:

@@ -14,23 +14,28 @@ import random
 import shlex
 import time
 import uuid
+from pathlib import Path
 
 from holdfast_sdk import Driver, Refused
 from holdfast_sdk import messages as pb
+from holdfast_sdk.record import Notes, notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
 from postgres_servers import PROGRAMS, TUNING, VERSION, Servers, make_server_directory
+from postgres_templates import COPIED_IN_BACKUP, families
 
 HAS_CLIENT = importlib.util.find_spec("psycopg2") is not None
 if HAS_CLIENT:
+    import postgres_evidence as evidence
     import postgres_logical as logical
     from postgres_archiver import Archiver, begin_timeline
     from postgres_backups import LINKED, OTHER_TIMELINE, Backups, Snapshot, check_history, check_summarizer
     from postgres_clients import ALL_ROWS, EXTENSIONS, TABLES, Clients, result_of, statement
     from postgres_cluster import LAG_S_MAX, Cluster, query
-    from postgres_commands import COPIED_IN_BACKUP, Command
+    from postgres_commands import Command
     from postgres_content import Content
     from postgres_sample import Sample
+    from postgres_script import Script
     from postgres_survey import KINDS
 
 MANUAL = "https://www.postgresql.org/docs/current/"
@@ -63,6 +68,13 @@ def exceptions() -> list[pb.Description.Exception]:
     ]
 
 
+def limits() -> list[pb.Description.Limit]:
+    needs = {**dict.fromkeys(("switchover", "failover", "split-brain", "rebuild"), pb.Description.Needs(nodes=3)),
+             "backup": pb.Description.Needs(tuning={"backup": "incremental"}),
+             "subscribe": pb.Description.Needs(tuning={"wal_level": "logical"})}
+    return [pb.Description.Limit(procedure, [one]) for procedure, one in needs.items()]
+
+
 def variants() -> list[pb.Description.Variant]:
     _, *others = dict.fromkeys(TUNING["backup"])
     return [pb.Description.Variant({"backup": kind}) for kind in others]
@@ -72,12 +84,14 @@ class PostgresDriver(Driver):
     cluster: Cluster
     clients: Clients
     backups: Backups
+    _script: Script
 
     def __init__(self) -> None:
         super().__init__()
         self.archive_name = "archive"  # its name in the store
         self.snapshots: dict[str, Snapshot] = {}  # the physical ones, by their paths
         self.sample: Sample | None = None
+        self._restored_at = 0.0  # when the last restore began
 
     # --- Servers.
 
@@ -90,6 +104,7 @@ class PostgresDriver(Driver):
             snapshot=pb.Description.Snapshots(of="cluster"), restore_offline=True, restore_ends_online=True,
             native=True, content=True, procedures=PROCEDURES, isolation=isolation_promises(),
             exceptions=exceptions() if HAS_CLIENT else [], tuning=offered(TUNING), variants=variants(),
+            families=families(), limits=limits(), records=True,
             sample=KINDS if HAS_CLIENT else [], usual_ports={"sql": 5432}, timelines=True,
             power_loss=[pb.Description.PowerLoss("always", {"fsync": "on"}, MANUAL + "wal-reliability.html")],
             files=[pb.Description.Files("log", "*pg_wal/*"), pb.Description.Files("data", "*base/*"),
@@ -140,8 +155,8 @@ class PostgresDriver(Driver):
         if self.sample:
             return pb.NativeDone(self.sample.change(cluster, call.seed))
         with cluster.gate.command(deadline) as only_rows, cluster.session() as connection:
-            command = Command(cluster, call.space, call.seed, only_rows)
-            command.send(cluster.primary, connection)
+            command = Command(cluster, call, only_rows)
+            command.send(cluster.primary, connection, notes())
         return pb.NativeDone(str(command))
 
     # --- What judges look at.
@@ -155,17 +170,17 @@ class PostgresDriver(Driver):
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
         cluster, space = self.cluster, call.space
-        content = Content(space, checks=True)
+        content = Content(cluster, space, checks=True)
         content.contradictions += cluster.contradictions
         with contextlib.nullcontext() if space else cluster.gate.closed(deadline):
             if n := call.node:
                 cluster.catch_up([n], deadline)
                 connection = cluster.open(n)
-                content.read_node(cluster, n, connection).fit_to_standbys(connection)
+                content.read_node(n, connection).fit_to_standbys(connection)
                 content.contradictions += check_summarizer(n, connection, deadline)
             else:
                 with cluster.session() as connection:
-                    content.read_node(cluster, cluster.primary, connection)
+                    content.read_node(cluster.primary, connection)
         return content.answer()
 
     # --- Snapshots.
@@ -200,9 +215,12 @@ class PostgresDriver(Driver):
         if call.n != 1:
             return
         self.cluster.retire()
+        self._restored_at = time.time()
         if logical.is_dump(path):
             self._begin_archive([])
             return
+        if evidence.is_kept(path):
+            self.snapshots[path] = evidence.take_kept(path, self.cluster.servers.store, deadline)
         if path not in self.snapshots:
             raise Refused("there is no such snapshot")
         snapshot = self.snapshots[path]
@@ -216,6 +234,14 @@ class PostgresDriver(Driver):
         directory = make_server_directory(f"{self.cluster.servers.store}/{self.archive_name}")
         for file in history_files:
             os.link(file, f"{directory}/{os.path.basename(file)}")
+
+    def keep(self, call: pb.Keep, deadline: float) -> None:
+        if rows := "".join(evidence.differing_rows(call.differences, self.cluster.servers.rows)):
+            Path(call.to, "rows.diff").write_text(rows, "utf-8")
+        if call.path in self.snapshots:
+            evidence.keep_snapshot(self.snapshots[call.path], call.to + "/backup", self._restored_at, deadline)
+        else:
+            self.copy_snapshot(call)
 
     # --- The sample database.
 
@@ -256,6 +282,7 @@ class PostgresDriver(Driver):
                 query(connection, "CHECKPOINT")
         elif kind == "flush":
             query(cluster.open(n), "CHECKPOINT")
+            notes().procedure("flush", n)
         elif kind == "compact":
             query(cluster.open(cluster.primary), "VACUUM (FULL, FREEZE) kv")
         else:
@@ -269,8 +296,9 @@ class PostgresDriver(Driver):
             connection = cluster.open(old)
             for _ in range(choices.randrange(40)):
                 with contextlib.suppress(Refused):
-                    command = Command(cluster, choices.randint(1, 3), choices.getrandbits(32))
-                    command.send(old, connection, "SET synchronous_commit = local; SET lock_timeout = '50ms'; ")
+                    command = Command(cluster, pb.Native(space=choices.randint(1, 3), seed=choices.getrandbits(32)))
+                    command.send(old, connection, Notes(),
+                                 "SET synchronous_commit = local; SET lock_timeout = '50ms'; ")
                 query(connection, "ROLLBACK")
 
         standby = n if n != cluster.primary else n % len(cluster.servers.places) + 1
@@ -279,13 +307,16 @@ class PostgresDriver(Driver):
         elif kind == "split-brain":
             cluster.hand_over(standby, is_clean=choices.random() < 0.5, diverge=diverge)
         elif kind == "restart":
-            cluster.restart(n, is_clean=choices.random() < 0.7)
+            is_clean = choices.random() < 0.7
+            cluster.restart(n, is_clean)
+            notes().procedure("restart" if is_clean else "kill", n)
         elif kind == "rebuild":
             cluster.rebuild(standby)
         elif kind == "subscribe":
             logical.replicate(cluster, choices, deadline)
         elif kind == "backup" and cluster.tuning["backup"] == "incremental":
             self.backups.take(cluster, n, deadline)
+            notes().procedure("backup", 1)
         else:
             raise Refused("there is no such procedure with these settings")
 
@@ -296,22 +327,17 @@ class PostgresDriver(Driver):
         return pb.ShownTexts([pb.ShownTexts.Text(str(found[0][0]), "system identifier")])
 
     def script(self, call: pb.Script, deadline: float) -> pb.ScriptLines:
-        """Scripts know rows, and full base backups that are started as they are."""
-        request, servers = call.request or pb.Request(), self.cluster.servers
-        psql = [PROGRAMS + "/psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", servers.url(), "-c"]
-        if request.setup:
-            words = [*psql, TABLES.replace("\n", " ")]
-        elif request.invoke and not request.invoke.conditions:
-            words = [*psql, "; ".join(statement(op) for op in request.invoke.ops)]
-        elif request.scan or request.usable:
-            words = [*psql, ALL_ROWS]
-        elif request.snapshot and servers.tuning["tablespace"] == "no":
-            words = [PROGRAMS + "/pg_basebackup", "-d", servers.url(), "-c", "fast", "-D", request.snapshot.path]
-        elif restore := request.restore:
-            words = ["cp", "-a", restore.path, restore.cluster[0].dir + "/data"] if restore.n == 1 else ["true"]
-        else:
+        request = call.request or pb.Request()
+        if request.node:
+            self._script = Script(request.node, request.node.restored and self._script.has_rows)
+        if not request.invoke:
+            return self._script.lines(call)
+        if request.invoke.conditions:
             raise Refused("there is no command for it")
-        return pb.ScriptLines([shlex.join(words)])
+        # The conformance test sends these lines to its own servers, without the functions of a script.
+        psql = ["sql"] if hasattr(self, "_script") else [PROGRAMS + "/psql", "-XqAt", "-d", self.cluster.servers.url()]
+        sql = "; ".join(statement(op) for op in request.invoke.ops)
+        return pb.ScriptLines([shlex.join([*psql, "-v", "ON_ERROR_STOP=1", "-c", sql])])
 
 
 if __name__ == "__main__":

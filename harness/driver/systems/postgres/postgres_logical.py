@@ -15,6 +15,7 @@ from pathlib import Path
 
 from holdfast_sdk import Refused
 from holdfast_sdk.content import differences
+from holdfast_sdk.record import notes
 from postgres_cluster import LAG_S_MAX, Cluster, query, value
 from postgres_content import EMPTY, Content
 from postgres_servers import run, since
@@ -39,7 +40,8 @@ def dump(cluster: Cluster, path: str, deadline: float) -> Content:
             # This is what --serializable-deferrable does.
             query(exporter, "BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE")
             name = value(exporter, "SELECT pg_export_snapshot()")
-            content, files = Content().read_database(reader), set(query(reader, FILES))
+            notes().mark("backup_begins")
+            content, files = Content(cluster).read_database(reader), set(query(reader, FILES))
         if cluster.tuning["during_dump"] == "rewrites" and "--jobs=2" in dump_options:
             # Jobs give up whenever a command waits for their table. So tables are rewritten only for a moment after
             # the snapshot, as they can while pg_dump waits for its first lock.
@@ -59,16 +61,16 @@ def is_dump(path: str) -> bool:
 
 def load(cluster: Cluster, path: str, deadline: float) -> None:
     """Restores a dump into a new cluster."""
-    notes = json.loads(Path(path, "dump.json").read_text("utf-8"))
+    saved = json.loads(Path(path, "dump.json").read_text("utf-8"))
     url = cluster.servers.url(cluster.primary) + " options='-c synchronous_commit=local'"
     with cluster.session() as connection:
         query(connection, "DROP TABLE kv, lists, padding")
-        if notes["options"] is None:
+        if saved["options"] is None:
             run([*PSQL, "-d", url, "-f", path + "/dump"], deadline)
         else:
-            run(["pg_restore", "-d", url, "--exit-on-error", *notes["options"], path + "/dump"], deadline)
+            run(["pg_restore", "-d", url, "--exit-on-error", *saved["options"], path + "/dump"], deadline)
         # The comparison of contents would notice this loss too, but could not name its cause.
-        for table in notes["rewritten"]:
+        for table in saved["rewritten"]:
             if value(connection, "SELECT pg_relation_size(to_regclass(%s)) = 0", [table]):
                 cluster.contradictions.append(f'the table "{table}" was rewritten while pg_dump began, and is empty')
 
@@ -120,9 +122,9 @@ def _compare_subscriber(cluster: Cluster, tables: list[str], deadline: float) ->
     with cluster.gate.closed(deadline), cluster.session() as publisher:
         query(publisher, "INSERT INTO caught_up DEFAULT VALUES")
         cluster.wait("the subscriber has caught up", lambda: ask("SELECT count(*) > 0 FROM caught_up"), deadline)
-        found = Content().read_database(cluster.open(cluster.primary, "subscriber")).things
+        found = Content(cluster).read_database(cluster.open(cluster.primary, "subscriber")).things
         # This fails if the server was restarted after the insert, which may have set the subscriber back.
-        expected = Content().read_database(publisher).things
+        expected = Content(cluster).read_database(publisher).things
     for key, published, copied in differences(expected, found):
         kind, _, table = key.partition(": ")
         if kind == "table" and table in tables:

@@ -80,6 +80,9 @@ LOCALES: dict[str, list[str]] = {"C": [], "icu": ["--locale-provider=icu", "--ic
 SEGMENT_BYTES = 1 << 20
 SOCKETS = "/var/run/postgresql"
 
+# Copies `data` from the folder $0, or else lets the arguments make it. Of several runs, the first rename counts.
+CACHED = """if [ -e "$0" ]; then exec cp -a "$0" data; fi
+"$@" && cp -a data "$0.$$" && { mv -T "$0.$$" "$0" 2>/dev/null || rm -r "$0.$$"; }"""
 # The arguments are options of pg_basebackup. The manual asks for a new copy after a rewind that did not succeed.
 SUPERVISOR = r"""
 PATH=$PROGRAMS:$PATH
@@ -132,6 +135,11 @@ def make_server_directory(path: str) -> str:
     return path
 
 
+def checksum_options(checksums: str) -> list[str]:
+    """Returns options of initdb."""
+    return ["--data-checksums"] if checksums == "on" else since(18, "--no-data-checksums")
+
+
 def configuration(settings: Mapping[str, object]) -> str:
     return "".join("{} = '{}'\n".format(name, str(value).replace("'", "''")) for name, value in settings.items())
 
@@ -149,6 +157,8 @@ class Servers:
         self.covers = call.user_backup.covers if call.user_backup else "covers_missing"
         self.store = os.path.dirname(self.places[1].dir) + "/postgres-store"
         self.archive = f"{self.store}/{archive}"
+        self.rows = self.store + "/rows"
+        self._cache = make_server_directory(call.cache + "/postgres") if call.cache else ""
 
     def url(self, n: int = 0, database: str = "postgres") -> str:
         """Returns the address of node `n`, or for 0 that of whichever node accepts writes."""
@@ -205,10 +215,12 @@ class Servers:
         return settings
 
     def _first_commands(self) -> list[list[str]]:
-        checksums = ["--data-checksums"] if self.tuning["checksums"] == "on" else since(18, "--no-data-checksums")
-        commands = [[PROGRAMS + "/initdb", "-D", "data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale",
-                     "--no-sync", f"--wal-segsize={SEGMENT_BYTES >> 20}", *checksums, *LOCALES[self.tuning["locale"]]],
-                    ["sh", "-c", "echo \"include_if_exists '../settings.conf'\" >data/postgresql.conf"]]
+        initdb = [PROGRAMS + "/initdb", "-D", "data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-locale",
+                  "--no-sync", f"--wal-segsize={SEGMENT_BYTES >> 20}", *checksum_options(self.tuning["checksums"]),
+                  *LOCALES[self.tuning["locale"]]]
+        if self._cache:
+            initdb[:0] = ["sh", "-c", CACHED, f"{self._cache}/{self.tuning['checksums']}-{self.tuning['locale']}"]
+        commands = [initdb, ["sh", "-c", "echo \"include_if_exists '../settings.conf'\" >data/postgresql.conf"]]
         if self.tuning["tablespace"] == "yes":
             # It is made before there are standbys, which would otherwise use the same directory.
             commands.append(["sh", "-c", "mkdir tablespace && echo \"CREATE TABLESPACE other LOCATION '$1/tablespace'\""
