@@ -8,12 +8,15 @@ In the patterns, (a|b) is a choice, [a|b] a choice that may be left out, and $na
 """
 from __future__ import annotations
 
+import functools
 import json
 import random
 import re
 import time
+from collections.abc import Sequence
 from typing import Any
 
+from holdfast_sdk import messages as pb
 from holdfast_sdk.content import brief
 from holdfast_sdk.grammar import Grammar
 from valkey_nodes import Command, as_map, slot_of
@@ -22,6 +25,7 @@ from valkey_settings import DATABASES, Settings
 GRAMMAR = Grammar(brackets="()", optional="[]")
 SHARED_DATABASES = 3
 LATE_MS = 1_000_000_000
+YEAR_2100_MS = 4_102_444_800_000  # A script with a later time of day works for good.
 EXPIRY = "EX $s|PX $ms|EXAT $at_s|PXAT $at_ms"
 FIELDS = "FIELDS (1 $f|2 $f $f|3 $f $f $f)"
 TRIM = "(MAXLEN [~] $n|MINID [~] $id)"
@@ -109,6 +113,28 @@ return found
 """
 
 
+@functools.cache
+def name_of(pattern: str) -> str:
+    """Returns the name by which plans know a pattern, such as "LPOP/RPOP"."""
+    pattern = re.sub(r"(?<=.)\([^()]*\)|\[.*?\]", "", pattern)
+    if pattern.startswith("("):
+        return "/".join(re.findall(r"[(|]([A-Z]+)", pattern))
+    return "RESTORE" if "$restore" in pattern else pattern.split()[0]
+
+
+def families(flags: dict[str, list[str]], has_arrays: bool) -> list[pb.Description.Family]:
+    def family(name: str, patterns: list[str], **values: Sequence[str]) -> pb.Description.Family:
+        needs = pb.Description.Needs(tuning={flag.replace("_", "-"): "|".join(some) for flag, some in values.items()})
+        return pb.Description.Family(name, list(dict.fromkeys(map(name_of, patterns))), [needs])
+
+    found = [family(kind, patterns) for kind, patterns in TYPES.items() if kind != "array" or has_arrays]
+    found += [family("keys", ANY_TYPE), family("databases", ACROSS_DATABASES, databases=["many"]),
+              family("groups", [*GROUPS, *TYPES["stream"]], streams=["groups", "statistics", "consumers"])]
+    if "field-expiry" in flags:
+        found.append(family("field expiry", [*TYPES["hash"][:1], *FIELD_EXPIRY], field_expiry=["late", "soon"]))
+    return found
+
+
 class Space:
     def __init__(self, number: int, settings: Settings) -> None:
         self.settings = settings
@@ -170,15 +196,31 @@ class Space:
 class Draw:
     """A few commands for keys of one type in one database, so that each meets what the others have done."""
 
-    def __init__(self, space: Space, seed: int, known: set[str]) -> None:
+    def __init__(self, space: Space, call: pb.Native, known: set[str]) -> None:
         self.space, self.settings, self.known = space, space.settings, known
-        self.random = random.Random(seed)
+        self.random = random.Random(call.seed)
+        self.wanted = set(call.commands)
+        self.names: dict[tuple[str, ...], str] = {}  # of the commands that were made
         kinds = [kind for kind in TYPES if kind != "array" or "arset" in known]
-        kinds += ["hash"] * (4 if self.settings["field-expiry"] != "never" else 0)
-        kinds += ["stream"] * (3 if self.settings["streams"] != "entries" else 0)
+        if self.wanted:
+            kinds = [kind for kind in kinds if self.chosen(self.patterns_of(kind))] or kinds
+        else:
+            kinds += ["hash"] * (4 if self.settings["field-expiry"] != "never" else 0)
+            kinds += ["stream"] * (3 if self.settings["streams"] != "entries" else 0)
         self.kind = self.random.choice(kinds)
         self.database = self.random.choice(space.databases)
-        self.keys = [self.random.randint(1, 4)] * 8 + [1, 2, 3, 4]
+        objects = call.objects or 4
+        self.keys = [self.random.randint(1, objects)] * 8 + [*range(1, objects + 1)]
+
+    def patterns_of(self, kind: str) -> list[str]:
+        if kind == "hash" and self.settings["field-expiry"] != "never":
+            return TYPES[kind] + FIELD_EXPIRY * 2
+        return TYPES[kind] + (GROUPS if kind == "stream" and self.settings["streams"] != "entries" else [])
+
+    def chosen(self, patterns: list[str]) -> list[str]:
+        """Returns the patterns that the plan has named, if the server has one of their commands."""
+        return [pattern for pattern in patterns if name_of(pattern) in self.wanted
+                and self.known.intersection(name_of(pattern).lower().split("/"))]
 
     def blocking(self) -> Command | None:
         """A command that waits, on a connection of its own, for what the others bring."""
@@ -201,23 +243,24 @@ class Draw:
         if self.random.random() < 0.5:
             return []
         if self.kind == "hash" and self.settings["field-expiry"] != "never":
-            return ["HSET $k a $n b $n c $n", *[EXPIRE_FIELDS] * 2]
+            return ["HSET $k a $n b $n c $n", *[EXPIRE_FIELDS] * (0 if self.wanted else 2)]
         if self.kind == "stream" and self.settings["streams"] != "entries":
             return ["XGROUP CREATE $k $g 0 MKSTREAM", *["XADD $k 1-* $f $n"] * 2, "XREADGROUP GROUP $g $f STREAMS $k >"]
         return TYPES[self.kind][:1]
 
     def in_script(self, command: Command) -> Command:
         keys = [word for word in command if word.startswith(self.space.prefix)]
-        return command if command[0] == "EVAL" else ("EVAL", IN_SCRIPT, len(keys), *keys, *command)
+        wrapped = command if command[0] == "EVAL" else ("EVAL", IN_SCRIPT, len(keys), *keys, *command)
+        self.names[tuple(wrapped)] = self.names[tuple(command)]
+        return wrapped
 
     def command(self) -> Command:
-        patterns = TYPES[self.kind]
-        if self.random.random() < 0.2:
-            patterns = ANY_TYPE + (ACROSS_DATABASES if self.space.own_databases else [])
-        elif self.kind == "hash" and self.settings["field-expiry"] != "never":
-            patterns = patterns + FIELD_EXPIRY * 2
-        elif self.kind == "stream" and self.settings["streams"] != "entries":
-            patterns = patterns + GROUPS
+        of_type = self.patterns_of(self.kind)
+        of_any = ANY_TYPE + (ACROSS_DATABASES if self.space.own_databases else [])
+        if self.wanted:
+            patterns = self.chosen(of_type + of_any) or of_type[:1]
+        else:
+            patterns = of_any if self.random.random() < 0.2 else of_type
         while (command := self.expand(self.random.choice(patterns)))[0].lower() not in self.known:
             pass
         return command
@@ -236,15 +279,18 @@ class Draw:
 
     def expand(self, pattern: str) -> Command:
         expires_soon = self.settings["field-expiry" if pattern in FIELD_EXPIRY else "key-expiry"] == "soon"
-        pattern = GRAMMAR.expand(pattern, self.random)
-        pattern = pattern.replace("$many", " ".join(map(str, range(self.random.choice([10, 10, 10, 140, 280])))))
-        return [str(self.word(word[1:], expires_soon)) if re.match(r"\$\w", word) else word for word in pattern.split()]
+        text = GRAMMAR.expand(pattern, self.random)
+        text = text.replace("$many", " ".join(map(str, range(self.random.choice([10, 10, 10, 140, 280])))))
+        words = [str(self.word(word[1:], expires_soon)) if re.match(r"\$\w", word) else word for word in text.split()]
+        self.names[tuple(words)] = name_of(pattern)
+        return words
 
     def word(self, name: str, expires_soon: bool) -> object:
         choice, number = self.random.choice, self.random.randrange(1000)
         if name in ("s", "ms", "at_s", "at_ms"):
             ms = choice([0, 1, 1, 3, 20, 200, 1000, 2000]) if expires_soon and number < 650 else LATE_MS + number * 1000
-            ms += int(time.time() * 1000) if name.startswith("at") else 0
+            if name.startswith("at"):
+                ms += int(time.time() * 1000) if ms < LATE_MS else YEAR_2100_MS
             return ms if name.endswith("ms") else ms // 1000
         if name == "v":
             return f"v{number}" * 5000 if number < 15 else choice([number, f"v{number}", "", "\0\r\n\xff", "w" * 70])

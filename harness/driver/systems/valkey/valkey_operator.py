@@ -17,15 +17,32 @@ from pathlib import Path
 from typing import Any, Callable, Iterator, Sequence
 
 from holdfast_sdk import Refused, Uncertain, require
+from holdfast_sdk import messages as pb
 from holdfast_sdk.polling import Result, eventually, poll
+from holdfast_sdk.record import notes
 from valkey_nodes import SLOTS, ClusterView, Nodes, as_map, parse_info, slot_of
 from valkey_settings import PASSWORD, USER
 
 PROCEDURES = ["rewrite", "save", "switch-appendonly", "reload", "restart", "partial-resync", "full-resync", "failover",
-              "pause-clients", *["file-quota"] * 2, *["move-slots"] * 7]
+              "pause-clients", "file-quota", "file-limit", *["move-slots"] * 7]
 QUOTA_BYTES_MIN = 4096  # The manifest and nodes.conf always fit.
 PATIENCE_S = 5  # A procedure that can't begin within this time is left out.
 MANUAL_FAILOVER_S = 6  # A replica gives CLUSTER FAILOVER up after five seconds.
+
+
+def limits() -> list[pb.Description.Limit]:
+    """Without a log on every write, the topology `cluster` is replaced by replicas."""
+    nodes, waits = pb.Description.Needs(nodes=3), "always+WAITAOF|everysec+WAITAOF"
+    has_shards = {"topology": "cluster", "durability": "always|always+WAITAOF"}
+    has_replicas = [pb.Description.Needs(3, tuning) for tuning in (
+        {"topology": "replicas|chain"}, {"shards": "2"}, {"durability": "SAVE|everysec+WAITAOF"})]
+    needs = {"partial-resync": [nodes], "full-resync": [nodes], "failover": has_replicas,
+             "move-slots": [pb.Description.Needs(3, has_shards)],
+             "switch-appendonly": [pb.Description.Needs(tuning={"durability": waits}),
+                                   pb.Description.Needs(3, {"durability": "always"})],
+             "file-limit": [pb.Description.Needs(tuning={"durability": waits})]}
+    return [*(pb.Description.Limit(name, some) for name, some in needs.items()),
+            pb.Description.Limit("file-quota", only_in_written_plans=True)]
 
 
 def node_id(n: int) -> str:
@@ -172,6 +189,7 @@ class Operator:
     # --- Procedures on one node.
     def rewrite(self, n: int) -> None:
         self.order(n, "BGREWRITEAOF" if self.settings.has_aof else "BGSAVE")
+        notes().procedure("rewrite", n)
 
     def save(self, n: int) -> None:
         self.order(n, "BGSAVE", "SCHEDULE")
@@ -190,24 +208,35 @@ class Operator:
 
     def file_quota(self, n: int) -> None:
         """The log reaches a limit on the size of files, and the operator makes room by a rewrite."""
+        with self.limited_files(n) as primary:
+            self.perhaps(0.8, [self.rewrite], primary)
+        self.perhaps(0.5, [self.restart], primary)
+
+    def file_limit(self, n: int) -> None:
+        """Any short procedure may meet the limit."""
+        with self.limited_files(n) as primary:
+            self.perhaps(0.8, [self.rewrite, self.save, self.pause_clients, self.partial_resync], primary)
+
+    @contextlib.contextmanager
+    def limited_files(self, n: int) -> Iterator[int]:
+        """Yields the primary of the node, whose log has reached a limit on the size of files."""
         require(self.settings["durability"].endswith("WAITAOF"), "with `always` alone, a failed write ends the server")
         self.soon(self.settle)
         n = self.nodes.primary_of(n)
         directory, info = Path(self.nodes.places[n].dir), self.info(n)
         pid = int(info["process_id"])
         require(has_complete_aof(info) and directory.samefile(f"/proc/{pid}/cwd"), f"node {n} is not ready for it")
-        limits = resource.prlimit(pid, resource.RLIMIT_FSIZE)
+        before = resource.prlimit(pid, resource.RLIMIT_FSIZE)
         try:
             self.order(n, "CONFIG", "SET", "appendfsync", "everysec")
             size = max(file.stat().st_size for file in directory.glob("appendonlydir/*.incr.aof"))
-            resource.prlimit(pid, resource.RLIMIT_FSIZE, (max(size + 10, QUOTA_BYTES_MIN), limits[1]))
+            resource.prlimit(pid, resource.RLIMIT_FSIZE, (max(size + 10, QUOTA_BYTES_MIN), before[1]))
             time.sleep(self.random.uniform(0.2, 0.8))
-            self.perhaps(0.8, [self.rewrite], n)
+            yield n
         finally:
             with contextlib.suppress(ProcessLookupError):
-                resource.prlimit(pid, resource.RLIMIT_FSIZE, limits)
+                resource.prlimit(pid, resource.RLIMIT_FSIZE, before)
             eventually(lambda: self.complete_aof(n), self.deadline)
-        self.perhaps(0.5, [self.restart], n)
 
     def reload(self, n: int) -> None:
         # DEBUG promises nothing about what has expired: it drops that without telling the log or the replicas.
@@ -216,10 +245,12 @@ class Operator:
         else:
             self.soon(self.put_in_order)
             self.order(self.nodes.primary_of(n), "DEBUG", "RELOAD")
+            notes().procedure("reload", n)
 
     def restart(self, n: int) -> None:
         with contextlib.suppress(Uncertain):  # A server that shuts down does not reply.
             self.order(n, "SHUTDOWN", *self.random.choice([(), ("NOW",), ("SAVE",)]))
+        notes().procedure("restart", n)
         self.soon(lambda: self.ask(n, "DBSIZE"))
 
     def pause_clients(self, n: int) -> None:
@@ -233,6 +264,7 @@ class Operator:
     def full_resync(self, n: int) -> None:
         with self.nodes.connection(self.nodes.primary_of(n), self.deadline) as primary:
             primary.pipeline(("DEBUG", "CHANGE-REPL-ID"), ("CLIENT", "KILL", "TYPE", "replica"))
+        notes().procedure("full-resync", n)
         self.perhaps(0.3, [self.partial_resync], n)  # This interrupts the copy.
         if self.nodes.trusted_lives is None:
             self.perhaps(0.4, [self.failover], n)
@@ -251,6 +283,7 @@ class Operator:
         else:
             self.promote(heir)
         eventually(self.settle, self.deadline)
+        notes().procedure("failover", heir)
         self.perhaps(0.4, [self.restart], heir)  # Now it matters what the heir wrote to its disk as a replica.
 
     def promote(self, heir: int) -> None:

@@ -19,14 +19,17 @@ from holdfast_sdk import Driver, Refused, Uncertain, require
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, brief, in_range, repeated
 from holdfast_sdk.polling import eventually
+from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
-from valkey_commands import SHARED_DATABASES, Draw, Space, as_typed
+from valkey_commands import SHARED_DATABASES, Draw, Space, as_typed, families
 from valkey_nodes import HAS_HIREDIS, Command, ErrorReply, Nodes, as_map, is_refusal, slot_of
-from valkey_operator import PROCEDURES, Operator, cluster_file
+from valkey_operator import PROCEDURES, Operator, cluster_file, limits
 from valkey_sample import KINDS, Sample
+from valkey_script import Script, as_line, client_of
 from valkey_settings import PASSWORD, SERVICE, Installation, Settings
 
+NOTED_TRANSACTIONS = 5  # They are all alike, as are the increments of a counter, so a few are enough for a script.
 COUNTER_TAGS = [f"c{i}" for i in range(6)]
 COUNTER_KINDS = {"INCR": ["INCR"], "blocks": ["INCR", *["MULTI", "EVAL", "FCALL"] * 3],
                  "types": ["INCR", "HINCRBY", "ZINCRBY", "INCRBYFLOAT", "APPEND", "RPUSH", "MULTI"]}
@@ -89,7 +92,7 @@ def variants(flags: dict[str, list[str]]) -> list[pb.Description.Variant]:
     found = [pb.Description.Variant({"backup": "--rdb", "topology": "replicas"}, 3, ["failover"]),
              pb.Description.Variant({"backup": "appendonlydir"}, 3, ["failover", "move-slots"])]
     if "always+WAITAOF" in flags["durability"]:
-        found.append(pb.Description.Variant({"durability": "always+WAITAOF"}, procedures=["file-quota"]))
+        found.append(pb.Description.Variant({"durability": "always+WAITAOF"}, procedures=["file-quota", "file-limit"]))
     if "migration" in flags:
         found.append(pb.Description.Variant({"migration": "MIGRATE"}, 3, ["move-slots"]))
     return found
@@ -98,6 +101,7 @@ def variants(flags: dict[str, list[str]]) -> list[pb.Description.Variant]:
 class ValkeyDriver(Driver):
     nodes: Nodes
     operator: Operator
+    _script: Script
 
     def __init__(self, name: str) -> None:
         super().__init__()
@@ -107,6 +111,7 @@ class ValkeyDriver(Driver):
         self.used_counters: dict[str, Counter] = {}
         self.used_spaces: dict[int, Space] = {}
         self.sample: Sample | None = None
+        self._lists_noted = 0
 
     # --- Servers.
     def describe(self, call: pb.Describe, deadline: float) -> pb.Description:
@@ -120,6 +125,7 @@ class ValkeyDriver(Driver):
             power_loss=[pb.Description.PowerLoss("always", link="https://valkey.io/topics/persistence/")],
             files=[pb.Description.Files("log", "*.incr*"), pb.Description.Files("data", "*.rdb"),
                    pb.Description.Files("manifest", "*.manifest"), pb.Description.Files("tmp", "*temp-*")],
+            families=families(flags, self.installation.since(redis=(8, 8))), limits=limits(), records=True,
             tuning=offered(flags), variants=variants(flags), sample=KINDS, usual_ports={"client": 6379, "bus": 16379})
         if not self.installation.version and name == "redis":
             description.missing_packages.append("redis-server")
@@ -200,6 +206,10 @@ class ValkeyDriver(Driver):
         if call.padding_bytes:
             commands.insert(1, ("SET", "padding{lists}", "x" * call.padding_bytes))
         replies = self.nodes.transaction("lists", commands, deadline)
+        if self._lists_noted < NOTED_TRANSACTIONS and not call.padding_bytes:
+            self._lists_noted += 1
+            for command in [("MULTI",), *commands, ("EXEC",)]:
+                notes().command("cli", as_line(command))
         return pb.Transacted([" ".join(reply) for reply in replies if isinstance(reply, list)])
 
     def read_slot(self, tag: str, commands: list[Command], deadline: float) -> list[Any]:
@@ -213,7 +223,10 @@ class ValkeyDriver(Driver):
         return pb.Rows(as_rows(self.read_slot("lists", [("EVAL_RO", READ_LISTS, 1, "{lists}")], deadline)[0]))
 
     def count(self, call: pb.Count, deadline: float) -> pb.Counted:
+        is_new = call.key not in self.used_counters
         counter = self.used_counters[call.key] = Counter(call.key, self.settings)
+        for command in [("FUNCTION", "LOAD", "REPLACE", LIBRARY), *counter.increment] if is_new else []:
+            notes().command(client_of(counter.database), as_line(command))
         replies = self.nodes.send(counter.tag, counter.increment, deadline, database=counter.database,
                                   times=call.times, follow_ask=True)
         sums = [reply for reply in replies if not isinstance(reply, ErrorReply)]
@@ -244,19 +257,27 @@ class ValkeyDriver(Driver):
         if self.sample:
             return pb.NativeDone(self.sample.change(self.nodes, call.seed, deadline))
         space = self.space(call.space)
-        draw = Draw(space, call.seed, self.known_commands)
+        draw, noted = Draw(space, call, self.known_commands), notes()
+        client = client_of(draw.database)
         typed = [f"SELECT {draw.database}"] if draw.database else []
 
         def send(block: list[Command]) -> None:
             reply = self.nodes.send(space.tag, block, deadline, database=draw.database, confirm=False)[0]
             typed.append("; ".join(map(as_typed, block)) + (" (error)" if isinstance(reply, ErrorReply) else ""))
+            for command in block:
+                # A command in a script can fail after it has changed something, so none counts as refused there.
+                noted.command(client, as_line(command), draw.names.get(tuple(command), ""),
+                              isinstance(reply, ErrorReply) and command[0] != "EVAL")
 
         with ThreadPoolExecutor(1) as pool:
             blocking = draw.blocking()
             blocked = pool.submit(send, [blocking]) if blocking else None
             try:
                 for block in draw.blocks():
-                    time.sleep(draw.random.choice([0, 0, 0.002]))  # The shortest times to live end meanwhile.
+                    pause_s = draw.random.choice([0, 0, 0.002])  # The shortest times to live end meanwhile.
+                    if pause_s and "soon" in (self.settings["key-expiry"], self.settings["field-expiry"]):
+                        time.sleep(pause_s)
+                        noted.command(client, f"DEBUG SLEEP {pause_s}")
                     send(block)
             except Refused as error:
                 raise Refused("; ".join([*typed, str(error)])) from error
@@ -318,3 +339,12 @@ class ValkeyDriver(Driver):
         require(Path(call.path, "slots.json").exists(), "there is no complete backup")
         self.begin(call.cluster, restored=True)
         valkey_backups.restore(self.nodes, call.n, Path(call.path))
+
+    def keep(self, call: pb.Keep, deadline: float) -> None:
+        self.copy_snapshot(call)
+
+    def script(self, call: pb.Script, deadline: float) -> pb.ScriptLines:
+        if call.request and call.request.node:
+            self._script = Script(self.installation, call.request.node)
+        require(hasattr(self, "_script"), "only native commands have scripts")
+        return self._script.lines(call)
