@@ -25,6 +25,7 @@ from bson import json_util
 from bson.raw_bson import RawBSONDocument
 from holdfast_sdk import Refused, tools
 from holdfast_sdk import messages as pb
+from holdfast_sdk.record import notes
 from mongodb_content import VIEWS, Content
 from mongodb_set import CACHE, RAW, Document, ReplicaSet
 from pymongo.errors import AutoReconnect, OperationFailure, PyMongoError
@@ -150,7 +151,9 @@ class Backups:
         self._unfinished.add(path)
         try:
             time.sleep(LEAD_S)
+            notes().mark("backup_begins")
             yield
+            notes().mark("backup_ends")
         finally:
             self._unfinished.remove(path)
 
@@ -180,6 +183,7 @@ class Backups:
         if self._kind == "dump and log":
             time.sleep(LOG_S)
             self._continue_log(n, path, deadline)
+            notes().mark("backup_ends")
         return self._log(path)[-1]
 
     def _continue_log(self, n: int, path: str, deadline: float) -> None:

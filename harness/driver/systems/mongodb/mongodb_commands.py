@@ -3,21 +3,24 @@
 A command is a line of Python in which `db` is the database of a space, so that people can type what a test did. In the
 grammar, <name> stands for one of the texts that WORDS has under that name, and <7> for a number below 7.
 
-Commands come in families. At any time, most commands are of one family, the focus, and during a dump no other family
-is drawn. So a frequent defect of one family does not hide those of the others. Beside a changing focus, some clients
-repeat a slow write during a backup, so that each phase of the backup meets writes that are under way.
+Random plans name the commands that they want. Plans that name none, as the regression plans of known defects do, get a
+fixed mix: most commands are of one family, the focus, and during a dump no other family is chosen. Beside a changing
+focus, some clients repeat a slow write during a backup.
 """
 from __future__ import annotations
 
 import random
+import re
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from typing import Any, NamedTuple
 
 import pymongo
 from holdfast_sdk import Uncertain
+from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.polling import time_left
+from holdfast_sdk.record import notes
 from mongodb_set import reason
 from pymongo.errors import OperationFailure, PyMongoError, WriteConcernError
 
@@ -40,88 +43,99 @@ def ensure(db, name, *indexes, **options):
 """
 
 FAMILIES = {
-    "collections": [
-        "[c.insert_one(d) for c in [db.n<60>] for d in (<document>, <document>)]",
-        "db.n<30>.insert_many([<document>, <document>], ordered=False)",
-        "ensure(db, 'n<30>', <options>).insert_one(<document>)",
-        "transaction(db, lambda s: db.n<30>.insert_one(<document>, session=s))",
-    ],
-    "documents": [
-        "<c>.insert_one(<document>)",
-        "<c>.insert_many([<document>, <document>, <document>], ordered=False)",
-        "<c>.replace_one({'_id': <id>}, {'b': <value>, 'a': <value>, 'p': 'p' * 200}, upsert=True)",
-        "<c>.update_one({'_id': <id>}, <update>, upsert=True)",
-        "<c>.update_many(<filter>, <update>)",
-        "<c>.find_one_and_update(<filter>, <update>, {'_id': 1})",
-        "<c>.delete_many(<filter>)",
-        "<c>.bulk_write([DeleteOne({'_id': <id>}), UpdateOne(<filter>, <update>), InsertOne(<document>)])",
-        "<c>.aggregate([{'$match': <filter>}, {'$merge': {'into': 'c<2>', 'whenMatched': <merge>}}])",
-        "transaction(db, lambda s: <c>.delete_one(<filter>, session=s), "
-        "lambda s: <c>.update_many(<filter>, <update>, session=s))",
-    ],
-    "large-writes": [
-        "<slow_write>",
-        "<big>.insert_many([{'a': list(range(<200>))} for _ in range(1 + <40>)])",
-        "<big>.delete_many({'_id': {'$ne': 0}})",
-        "transaction(db, lambda s: db.big.insert_many("
-        "[{'p': 'p' * <300000>, 'a': [*range(1000)]} for _ in range(4)], session=s))",
-    ],
-    "drops": [
-        "db.n<3>.insert_one(<document>)",
-        "db.n<3>.update_many({}, <update>)",
-        "ensure(db, 'n<3>', <options>).insert_one(<document>)",
-        "db.n<3>.drop()",
-        "<drop>",
-    ],
-    "indexes": [
-        "<c>.create_index(<index>, name='i<3>')",
-        "<c>.create_indexes([IndexModel(<index>, name='i<3>'), IndexModel(<index>, name='i<3>')])",
-        "db.n<3>.create_index(<index>, name='i<3>')",
-        "<c>.drop_index('i<3>')",
-        "<c>.insert_one(<document>)",
-    ],
-    "definitions": [
-        "db.command('collMod', 'c<2>', <change>)",
-        "db.command('collMod', ensure(db, 'd', 'a').name, index={'name': 'a_1', <index_change>})",
-        "ensure(db, 'd', 'a').insert_one(<document>)",
-        "<c>.insert_one(<document>)",
-    ],
-    "capped": [
-        "<log>.insert_one({'p': 'p' * <600>})",
-        "<log>.insert_many([{'p': 'p' * <600>} for _ in range(1 + <6>)])",
-        "<log>.insert_one({'_id': <1000>})",
-        "<capped_change>",
-    ],
-    "time-series": [
-        "<series>.insert_one({'t': DatetimeMS(int(time.time() * 1000)), 'm': 0, 'a': <1000>})",
-        "<series>.insert_one(<measurement>)",
-        "<series>.insert_many([<measurement>, <measurement>, <measurement>], ordered=<flag>)",
-        "<series_change>",
-    ],
-    "views": [
-        "db.command('create', 'v<3>', viewOn='c<2>', pipeline=[<stage>])",
-        "db.command('create', 'v<3>', viewOn='v<3>', pipeline=[<stage>, <stage>], collation=<collation>)",
-        "db.command('collMod', 'v<3>', viewOn='c<2>', pipeline=[<stage>])",
-        "db.v<3>.drop()",
-    ],
-    "renames": [
-        "ensure(db, 'r<3>', <field>).insert_one(<document>)",
-        "db.r<3>.rename('r<3>', dropTarget=True)",
-        "db.r<3>.aggregate([{'$match': <filter>}, {'$out': 'r<3>'}])",
-        "db.command('convertToCapped', 'r<3>', size=65536)",
-    ],
-    "odd-names": ["ensure(db, <odd_name>, 'a').insert_one(<document>)"],
-    "odd-documents": [
-        "db.odd.insert_one({'_id': <value>, <odd_field>: <odd_value>})",
-        "db.odd.replace_one({'_id': <5>}, {'a': {<odd_field>: <odd_value>}, 'p': 'p' * 200}, upsert=True)",
-        "db.odd.update_one({'_id': <5>}, {'$set': {<field>: <odd_value>}})",
-        "db.odd.delete_one({})",
-    ],
-    "odd-definitions": [
-        "db.o<5>.create_index(<odd_index>, name='i<2>')",
-        "ensure(db, 'o<5>', <odd_options>).insert_one(<document>)",
-    ],
+    "collections": {
+        "insert-into-new": "[c.insert_one(d) for c in [db.n<60>] for d in (<document>, <document>)]",
+        "insert-many-into-new": "db.n<30>.insert_many([<document>, <document>], ordered=False)",
+        "create-with-options": "ensure(db, 'n<30>', <options>).insert_one(<document>)",
+        "create-in-transaction": "transaction(db, lambda s: db.n<30>.insert_one(<document>, session=s))",
+    },
+    "documents": {
+        "insert": "<c>.insert_one(<document>)",
+        "insert-many": "<c>.insert_many([<document>, <document>, <document>], ordered=False)",
+        "replace": "<c>.replace_one({'_id': <id>}, {'b': <value>, 'a': <value>, 'p': 'p' * 200}, upsert=True)",
+        "upsert": "<c>.update_one({'_id': <id>}, <update>, upsert=True)",
+        "update-many": "<c>.update_many(<filter>, <update>)",
+        "find-and-update": "<c>.find_one_and_update(<filter>, <update>, {'_id': 1})",
+        "delete-many": "<c>.delete_many(<filter>)",
+        "bulk-write": "<c>.bulk_write([DeleteOne({'_id': <id>}), UpdateOne(<filter>, <update>), "
+                      "InsertOne(<document>)])",
+        "merge": "<c>.aggregate([{'$match': <filter>}, {'$merge': {'into': 'c<2>', 'whenMatched': <merge>}}])",
+        "transaction": "transaction(db, lambda s: <c>.delete_one(<filter>, session=s), "
+                       "lambda s: <c>.update_many(<filter>, <update>, session=s))",
+    },
+    "large-writes": {
+        "slow-write": "<slow_write>",
+        "insert-arrays": "<big>.insert_many([{'a': list(range(<200>))} for _ in range(1 + <40>)])",
+        "delete-arrays": "<big>.delete_many({'_id': {'$ne': 0}})",
+        "large-transaction": "transaction(db, lambda s: db.big.insert_many([{'p': 'p' * <300000>, 'a': "
+                             "[*range(1000)]} for _ in range(4)], session=s))",
+    },
+    "drops": {
+        "insert-into-few": "db.n<3>.insert_one(<document>)",
+        "update-few": "db.n<3>.update_many({}, <update>)",
+        "create-few": "ensure(db, 'n<3>', <options>).insert_one(<document>)",
+        "drop-few": "db.n<3>.drop()",
+        "drop": "<drop>",
+    },
+    "indexes": {
+        "create-index": "<c>.create_index(<index>, name='i<3>')",
+        "create-indexes": "<c>.create_indexes([IndexModel(<index>, name='i<3>'), IndexModel(<index>, name='i<3>')])",
+        "index-of-new": "db.n<3>.create_index(<index>, name='i<3>')",
+        "drop-index": "<c>.drop_index('i<3>')",
+        "insert": "<c>.insert_one(<document>)",
+    },
+    "definitions": {
+        "modify-collection": "db.command('collMod', 'c<2>', <change>)",
+        "modify-index": "db.command('collMod', ensure(db, 'd', 'a').name, index={'name': 'a_1', <index_change>})",
+        "insert-indexed": "ensure(db, 'd', 'a').insert_one(<document>)",
+        "insert": "<c>.insert_one(<document>)",
+    },
+    "capped": {
+        "insert-capped": "<log>.insert_one({'p': 'p' * <600>})",
+        "insert-many-capped": "<log>.insert_many([{'p': 'p' * <600>} for _ in range(1 + <6>)])",
+        "insert-capped-id": "<log>.insert_one({'_id': <1000>})",
+        "change-capped": "<capped_change>",
+    },
+    "time-series": {
+        "measure-now": "<series>.insert_one({'t': DatetimeMS(int(time.time() * 1000)), 'm': 0, 'a': <1000>})",
+        "measure": "<series>.insert_one(<measurement>)",
+        "measure-many": "<series>.insert_many([<measurement>, <measurement>, <measurement>], ordered=<flag>)",
+        "change-series": "<series_change>",
+    },
+    "views": {
+        "create-view": "db.command('create', 'v<3>', viewOn='c<2>', pipeline=[<stage>])",
+        "view-of-view": "db.command('create', 'v<3>', viewOn='v<3>', pipeline=[<stage>, <stage>], "
+                        "collation=<collation>)",
+        "modify-view": "db.command('collMod', 'v<3>', viewOn='c<2>', pipeline=[<stage>])",
+        "drop-view": "db.v<3>.drop()",
+    },
+    "renames": {
+        "insert-to-rename": "ensure(db, 'r<3>', <field>).insert_one(<document>)",
+        "rename": "db.r<3>.rename('r<3>', dropTarget=True)",
+        "out": "db.r<3>.aggregate([{'$match': <filter>}, {'$out': 'r<3>'}])",
+        "convert-to-capped": "db.command('convertToCapped', 'r<3>', size=65536)",
+    },
+    "odd-names": {
+        "odd-name": "ensure(db, <odd_name>, 'a').insert_one(<document>)",
+    },
+    "odd-documents": {
+        "insert-odd": "db.odd.insert_one({'_id': <value>, <odd_field>: <odd_value>})",
+        "replace-odd": "db.odd.replace_one({'_id': <5>}, {'a': {<odd_field>: <odd_value>}, 'p': 'p' * 200}, "
+                       "upsert=True)",
+        "update-odd": "db.odd.update_one({'_id': <5>}, {'$set': {<field>: <odd_value>}})",
+        "delete-odd": "db.odd.delete_one({})",
+    },
+    "odd-definitions": {
+        "odd-index": "db.o<5>.create_index(<odd_index>, name='i<2>')",
+        "odd-options": "ensure(db, 'o<5>', <odd_options>).insert_one(<document>)",
+    },
 }
+# It is the recipe of a known defect, so plans that name their commands have ordinary large updates in its place.
+SLOW_WRITE = "slow-write"
+LARGE_UPDATES = {"update-arrays": "<big>.update_many({}, {'$set': {<field>: list(range(<3000>))}}, upsert=True)",
+                 "find-and-update-arrays": "<big>.find_one_and_update(<filter>, {'$push': {<field>: "
+                                           "{'$each': list(range(<3000>))}}}, {'_id': 1}, upsert=True)"}
+TEMPLATES = {name: text for family in FAMILIES.values() for name, text in family.items()} | LARGE_UPDATES
 # The other families are costly, or can spoil even the dump of an idle database, so they are sent only as the focus.
 COMMON = [name for name in FAMILIES if not name.startswith("odd-") and name != "large-writes"]
 # Races with the beginning of a dump need more attempts than defects of its replay, so slow commands count more often.
@@ -208,27 +222,68 @@ _names: dict[str, Any] = {}
 exec(PRELUDE, _names)
 
 
+class Line(NamedTuple):
+    text: str
+    name: str = ""
+
+
+def families() -> list[pb.Description.Family]:
+    found = []
+    for family, commands in FAMILIES.items():
+        names = [name for name in commands if name != SLOW_WRITE] + ([*LARGE_UPDATES] if SLOW_WRITE in commands else [])
+        found.append(pb.Description.Family(family, names, [pb.Description.Needs(tuning={"focus": f"changing|{family}"})]))
+    return found
+
+
+class NamedCommands:
+    """The commands that a plan names for one space. One that was refused is seldom tried again until it succeeds."""
+
+    def __init__(self) -> None:
+        self.refused: set[str] = set()
+
+    def lanes(self, call: pb.Native, draw: random.Random, in_backup: bool) -> list[list[Line]]:
+        """Returns what a client sends, as one lane of commands for each of its connections."""
+        def few(name: re.Match[str]) -> str:
+            """There are more of the collections n0, n1 and so on, since they are there to be created."""
+            return f"{name[1]}{int(name[2]) % (call.objects * (3 if name[1] == 'n' else 1))}"
+
+        def line() -> Line:
+            name, = draw.choices(names, [1 if name in self.refused else 6 for name in names])
+            text = GRAMMAR.expand(TEMPLATES[name], draw)
+            return Line(re.sub(r"(?<=[.'])([cinorv])(\d+)\b", few, text) if call.objects else text, name)
+
+        # The manual says that renames make a dump fail.
+        renames = [*FAMILIES["renames"]][1:]
+        names = [name for name in call.commands if not (in_backup and name in renames)] or ["insert"]
+        lanes = draw.choice(LANES) if in_backup else 1
+        return [[line() for _ in range(BURST_COMMANDS // lanes if in_backup else 1)] for _ in range(lanes)]
+
+    def learn(self, acts: list[pb.Act]) -> None:
+        for command in (act.command for act in acts if act.command):
+            (self.refused.add if command.refused else self.refused.discard)(command.name)
+
+
 class Commands:
-    """`focus` is a family, or "changing": then the seed of the first command after each backup selects one."""
+    """The fixed mix. `focus` is a family, or "changing": then the first command after each backup selects one."""
 
     def __init__(self, focus: str) -> None:
         self._choices = CHANGING if focus == "changing" else [focus]
         self._focus: list[str] = []
 
-    def draw(self, draw: random.Random, only_focus: bool = False) -> str:
-        first, *others = FAMILIES[draw.choice(self._choices)]
+    def draw(self, draw: random.Random, only_focus: bool = False) -> Line:
+        first, *others = FAMILIES[draw.choice(self._choices)].values()
         candidate = [first, *(command for command in others if draw.random() < KEPT_SHARE)]
         focus = self._focus = self._focus or candidate
-        family = focus if only_focus or draw.random() < FOCUS_SHARE else FAMILIES[draw.choice(COMMON)]
-        if only_focus and focus[0] in FAMILIES["renames"]:
+        family = focus if only_focus or draw.random() < FOCUS_SHARE else [*FAMILIES[draw.choice(COMMON)].values()]
+        if only_focus and focus[0] in FAMILIES["renames"].values():
             family = focus[:1]  # The others would make the dump fail, as the manual says.
-        return GRAMMAR.expand(draw.choice(family), draw)
+        return Line(GRAMMAR.expand(draw.choice(family), draw))
 
-    def burst(self, draw: random.Random) -> list[list[str]]:
+    def burst(self, draw: random.Random) -> list[list[Line]]:
         """Returns what a client sends during a backup, as one lane of commands for each of its connections."""
         if self._choices is CHANGING and draw.random() < SLOW_SHARE:
             slow_write = draw.choice(WORDS["slow_write"])
-            return [[GRAMMAR.expand(slow_write, draw) for _ in range(BURST_COMMANDS)]]
+            return [[Line(GRAMMAR.expand(slow_write, draw)) for _ in range(BURST_COMMANDS)]]
         lanes = draw.choice(LANES)
         return [[self.draw(draw, only_focus=True) for _ in range(BURST_COMMANDS // lanes)] for _ in range(lanes)]
 
@@ -236,21 +291,24 @@ class Commands:
         self._focus = []
 
 
-def carry_out(lanes: list[list[str]], database: Any, deadline: float, goes_on: Callable[[], bool]) -> str:
-    """Sends the lanes side by side, and returns what was sent. REQUIRES: Their lines come from Commands."""
+def carry_out(lanes: list[list[Line]], database: Any, deadline: float, goes_on: Callable[[], bool]) -> str:
+    """Sends the lanes side by side, and returns what was sent. REQUIRES: Their lines come from this module."""
     doubts: list[PyMongoError] = []
+    noted = notes()
 
-    def send(lane: list[str]) -> str:
+    def send(lane: list[Line]) -> str:
         sent = []
-        for line in lane:
+        for text, name in lane:
+            ending = ""
             try:
                 with pymongo.timeout(time_left(deadline)):
-                    eval(line, {**_names, "db": database})
+                    eval(text, {**_names, "db": database})
             except PyMongoError as error:
                 if not is_over(error):
                     doubts.append(error)
-                line += f" (error {getattr(error, 'code', type(error).__name__)})"
-            sent.append(line)
+                ending = f" (error {getattr(error, 'code', type(error).__name__)})"
+            noted.command(f"mongo {database.name}", text, name, refused=bool(ending))
+            sent.append(text + ending)
             if doubts or not goes_on():
                 break
         return "; ".join(sent)

@@ -10,7 +10,6 @@ from __future__ import annotations
 import dataclasses
 import os
 import random
-import re
 import shlex
 import shutil
 import threading
@@ -23,6 +22,7 @@ from holdfast_sdk import Driver, Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import holds
 from holdfast_sdk.polling import time_left
+from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import chosen, offered
 
@@ -34,9 +34,10 @@ else:
     HAS_CLIENT = True
     from bson import ObjectId
     from mongodb_backups import SETTINGS, Backups
-    from mongodb_commands import CHANGING, PRELUDE, Commands, carry_out
+    from mongodb_commands import CHANGING, Commands, NamedCommands, carry_out, families
     from mongodb_content import Content, database_of
     from mongodb_sample import KINDS, Sample
+    from mongodb_script import Script
     from mongodb_set import MAINTENANCE, NAME, OPTIONS, PARAMETERS, PROCEDURES, ReplicaSet, only, reason
     from pymongo.errors import OperationFailure, PyMongoError, ServerSelectionTimeoutError, WriteConcernError
     from pymongo.read_concern import ReadConcern
@@ -69,6 +70,8 @@ class MongoDriver(Driver):
         self.catching_up = threading.Lock()  # It is held while `usable` waits for the members.
         self.homes: dict[int, int] = {}  # session -> the member that it is connected to
         self.sample: Sample | None = None
+        self.named: dict[int, NamedCommands] = {}  # by space
+        self._script: Script | None = None
 
     # --- Servers.
     def describe(self, call: pb.Describe, deadline: float) -> pb.Description:
@@ -80,7 +83,9 @@ class MongoDriver(Driver):
             watch=True, moves_leader=True, replica="rows", maintenance=list(MAINTENANCE), procedures=list(PROCEDURES),
             snapshot=pb.Description.Snapshots(of="node"), restore_offline=True, restore_ends_online=True,
             native=True, content=True, isolation=[pb.Description.Isolation(levels=["strong-snapshot-isolation"])],
-            tuning=offered(self.tuning), sample=KINDS, usual_ports={"main": 27017},
+            tuning=offered(self.tuning), sample=KINDS, usual_ports={"main": 27017}, families=families(), records=True,
+            limits=[pb.Description.Limit(name, [pb.Description.Needs(3, {"resync": "on"} if name == "resync" else {})])
+                    for name in ("step-down", "step-up", "sync-from", "resync")],
             variants=[*(pb.Description.Variant({"backup": kind}) for kind in other_backups),
                       pb.Description.Variant({"resync": "on"}, 3, ["resync"])],
             power_loss=[pb.Description.PowerLoss("always", {"power": "may-fail"},
@@ -266,8 +271,14 @@ class MongoDriver(Driver):
         self.catching_up.release()
         draw, end = random.Random(call.seed), time.time() + BURST_S
         database = self.members.client(retryable=draw.random() < 0.8)[database_of(call.space)]
-        lanes = self.commands.burst(draw) if self.backups.is_busy() else [[self.commands.draw(draw)]]
-        return pb.NativeDone(carry_out(lanes, database, deadline, lambda: self.backups.is_busy() and time.time() < end))
+        named = self.named.setdefault(call.space, NamedCommands())
+        if call.commands:
+            lanes = named.lanes(call, draw, self.backups.is_busy())
+        else:
+            lanes = self.commands.burst(draw) if self.backups.is_busy() else [[self.commands.draw(draw)]]
+        sent = carry_out(lanes, database, deadline, lambda: self.backups.is_busy() and time.time() < end)
+        named.learn(notes().acts)
+        return pb.NativeDone(sent)
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
         n, now = call.node, self.members.now(deadline)
@@ -288,6 +299,9 @@ class MongoDriver(Driver):
             self.backups.restore_dump(call.path, deadline)
         else:
             self.backups.restore_files(call.path, call.cluster[call.n - 1])
+
+    def keep(self, call: pb.Keep, deadline: float) -> None:
+        self.copy_snapshot(call)
 
     # --- The sample database.
     def populate(self, call: pb.Populate, deadline: float) -> None:
@@ -328,26 +342,22 @@ class MongoDriver(Driver):
 
     def script(self, call: pb.Script, deadline: float) -> pb.ScriptLines:
         request = call.request or pb.Request()
-        if (request.snapshot or request.restore) and re.search("files|log", self.settings["backup"]):
-            raise Refused("this kind of backup is more than one command")
-        if snapshot := request.snapshot:
-            return pb.ScriptLines([shlex.join(self.backups.dump_words(snapshot.node, snapshot.path))])
-        if restore := request.restore:
-            words = self.backups.restore_words(restore.path) if restore.online else ["true"]
-            return pb.ScriptLines([shlex.join(words)])
-        n = request.replica.n if request.replica else 1 if request.setup else 0
-        url = f"mongodb://{self.members.address(n)}/?directConnection=true" if n else self.members.url()
-        program = PRELUDE + "import sys\nclient = MongoClient(sys.argv[1])\nexec(sys.argv[2])"
-        return pb.ScriptLines([shlex.join(["mongo", url, self.python_for(request, call)])], repeats=True,
-                              functions=f'mongo() {{ python3 -c {shlex.quote(program)} "$@"; }}')
+        if request.node:
+            self._script = Script(request.node)
+        if self._script and not (request.native or request.scan or request.replica or request.invoke):
+            return self._script.lines(call)
+        text = self.python_for(request, call)
+        if self._script:
+            return self._script.python(text, request.replica.n if request.replica else 0)
+        # The conformance test sends these lines to its own servers, without the functions of a script.
+        program = f"import pymongo\nclient = pymongo.MongoClient({self.members.url()!r})\n{text}"
+        return pb.ScriptLines([shlex.join(["python3", "-c", program])])
 
     def python_for(self, request: pb.Request, call: pb.Script) -> str:
         times, kv = call.times or 1, f"client.{NAME}.kv"
-        if request.setup:
-            return f"client.admin.command('hello').get('setName') or client.admin.command({self.members.initiation()})"
         if native := request.native:
             draw = random.Random(native.seed)
-            lines = [self.commands.draw(draw) for _ in range(times)]
+            lines = [self.commands.draw(draw).text for _ in range(times)]
             return (f"db = client.{database_of(native.space)}\nfor line in itertools.cycle({lines}):\n"
                     "  with contextlib.suppress(PyMongoError): exec(line)")
         if request.scan or request.replica:
