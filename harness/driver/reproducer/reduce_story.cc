@@ -30,8 +30,21 @@ void OnlyLastBackup(Story* story) {
     scene->is_during = scene->is_during && is_held;
   }
   std::erase_if(story->scenes, [last](const Scene& scene) {
-    return (scene.is_backup() && scene.act.snapshot() != last) || (scene.act.has_restore() && scene.act.restore() != last);
+    return (scene.is_backup() && scene.act.snapshot() != last) ||
+           (scene.act.has_restore() && scene.act.restore() != last);
   });
+}
+
+// Of the commands that meet a backup, those before the quarters come before it, and those after them are left out.
+Story WithQuartersHeld(Story story, int from, int to) {
+  const ptrdiff_t held = std::ranges::count_if(story.scenes, &Scene::is_during);
+  ptrdiff_t position = 0;
+  for (Scene& scene : std::exchange(story.scenes, {})) {
+    const ptrdiff_t quarter = scene.is_during ? 4 * position++ / held : 0;
+    scene.is_during = scene.is_during && quarter >= from;
+    if (quarter < to) story.scenes.push_back(std::move(scene));
+  }
+  return story;
 }
 
 // Returns the space in which most commands have one of the words that no other space has.
@@ -236,14 +249,18 @@ std::optional<Story> FindStory(const Beginning& beginning, const FirstThatShows&
     add({[](Story* story) { story->nodes = 1; }, Without([](const Scene& scene) { return scene.act.has_crash(); })});
     add({OnlyLastBackup, Without([](const Scene& scene) { return scene.act.has_maintain(); })});
   }
-  const size_t ways = beginning.holds + 1;
-  const auto story_at = [&](size_t i) {
-    Story story = stories[i / ways];
-    story.hold = static_cast<uint32_t>(i % ways);
-    return story;
+  std::vector<Story> candidates;
+  const auto add_holds = [&](Story story, uint32_t first) {
+    for (story.hold = first; story.hold <= beginning.holds; ++story.hold) candidates.push_back(story);
   };
-  const std::optional<size_t> found = shows(stories.size() * ways, story_at);
-  return found ? std::optional(story_at(*found)) : std::nullopt;
+  add_holds(stories.front(), 0);
+  // A tool needs time to start and to end, so it has met only some of the commands that were sent while it ran.
+  for (const auto& [from, to] : {std::pair(1, 4), std::pair(2, 4), std::pair(0, 2), std::pair(1, 3)}) {
+    if (beginning.snapshot != 0) add_holds(WithQuartersHeld(stories.front(), from, to), 1);
+  }
+  for (size_t i = 1; i < stories.size(); ++i) add_holds(stories[i], 0);
+  const std::optional<size_t> found = shows(candidates.size(), [&](size_t i) { return candidates[i]; });
+  return found ? std::optional(std::move(candidates[*found])) : std::nullopt;
 }
 
 Story ReduceStory(Story story, const FirstThatShows& shows) { return Reduction(std::move(story), shows).Reduce(); }

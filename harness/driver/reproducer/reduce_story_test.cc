@@ -108,6 +108,15 @@ TEST(ReduceStoryTest, ADefectThatNeedsNoRaceGetsNoHold) {
   EXPECT_EQ(tries, 1U);
 }
 
+TEST(ReduceStoryTest, ABackupThatBeganLateIsHeldOnlyForTheLaterCommands) {
+  size_t tries = 0;
+  const FirstThatShows shows =
+      ShowsIf([](const Story& story) { return TextOf(story.scenes).starts_with("a +b") && story.hold == 1; }, &tries);
+  const Story whole{.scenes = ScenesOf(RecordOf("[1 a b c d 1] R1"))};
+  const std::optional<Story> found = FindStory({.whole = whole, .snapshot = 1, .holds = 2, .words = {}}, shows);
+  EXPECT_EQ(TextOf(found.value_or(Story()).scenes), "a +b +c +d B1 R1");
+}
+
 TEST(ReduceStoryTest, ADefectThatNeedsAnEarlierRestoreKeepsIt) {
   size_t tries = 0;
   const FirstThatShows shows = ShowsIf(
