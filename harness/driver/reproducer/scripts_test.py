@@ -102,7 +102,7 @@ class Postgres(WithFinding):
     def test_a_race_gets_a_script_that_holds_the_backup_and_the_finding_has_the_rows(self) -> None:
         finding = self.find("postgres", {"backup": "dump", "commands": "tables", "during_dump": "rewrites"},
                             ["insert", "change-type"])
-        self.assertRegex(self.check_script(finding), r"(?s)< postgres s\d\.t\d .*DEFECT")
+        self.assertRegex(self.check_script(finding), r"(?s)< postgres s\d\.t\d\|.*DEFECT")
         self.assertRegex((finding / "defect.sh").read_text(), r"await is_held\n\nsend sql <<'END'\n\* ALTER TABLE")
         self.assertRegex((finding / "evidence/rows.diff").read_text(), r"^table: s\d\.t\d.*\n-\(\d+,")
 

@@ -69,7 +69,7 @@ content() {
 END
   done | LC_ALL=C sort
 }"""
-ROWS_OF_TABLES = r"""SELECT format('SELECT %L || to_jsonb(t) FROM ONLY %s t', oid::regclass || ' ', oid::regclass)
+ROWS_OF_TABLES = r"""SELECT format('SELECT %L, to_jsonb(t) FROM ONLY %s t', oid::regclass, oid::regclass)
 FROM pg_class WHERE relkind = 'r' AND relpersistence = 'p' AND relnamespace::regnamespace::text ~ '^s[0-9]+$' \gexec"""
 DATABASES = "SELECT spcname FROM pg_database, pg_tablespace t WHERE t.oid = dattablespace AND datname = :'DBNAME'"
 BASE_BACKUP_HOLDS = [
