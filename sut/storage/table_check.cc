@@ -9,8 +9,10 @@
 #include <string>
 
 #include "rocksdb/file_system.h"
+#include "rocksdb/version.h"
 #include "sut/base/crc32c.h"
 #include "sut/storage/directory.h"
+#include "sut/storage/log_check.h"
 #include "sut/storage/rocksdb_options.h"
 
 namespace sut {
@@ -106,6 +108,15 @@ class CheckedFileSystem final : public rocksdb::FileSystemWrapper {
     const rocksdb::IOStatus status = target()->NewRandomAccessFile(name, options, result, debug);
     return status.ok() && IsTableFile(name) ? Check(name, **result, debug) : status;
   }
+#if ROCKSDB_MAJOR >= 9
+  rocksdb::IOStatus NewSequentialFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* result,
+                                      rocksdb::IODebugContext* debug) override {
+    const rocksdb::IOStatus status = target()->NewSequentialFile(name, options, result, debug);
+    if (status.ok() && IsLogFile(name)) *result = WithLogCheck(std::move(*result));
+    return status;
+  }
+#endif
 
  private:
   rocksdb::IOStatus Check(const std::string& name, const rocksdb::FSRandomAccessFile& file,

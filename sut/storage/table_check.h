@@ -27,8 +27,8 @@ struct TableEnd {
 // refuses it. REQUIRES: the last 16 KiB of the file, or all of it. Thread rule: pure.
 bool IsDamaged(const TableEnd& end);
 
-// `env` with the opening of a damaged table file failing as Corruption. It must outlive the result, and the result
-// every store that was opened with it.
+// `env` with the opening of a damaged table file failing as Corruption, and from RocksDB 9 on with the check of
+// log_check.h. It must outlive the result, and the result every store that was opened with it.
 std::unique_ptr<rocksdb::Env> WithTableCheck(rocksdb::Env* env);
 
 }  // namespace sut
