@@ -77,6 +77,10 @@ def check_history(cluster: Cluster, deadline: float) -> None:
             raise Refused(f"the restored server's history says that timeline {ancestor} ends before it begins")
 
 
+def _summarizer_errors(log: bytes) -> list[str]:
+    return re.findall(r"walsummarizer ERROR: +(.*)", log.decode(errors="replace"))
+
+
 def check_summarizer(n: int, connection: Connection, deadline: float) -> list[str]:
     """Returns a contradiction if the WAL summarizer, which tries again every ten seconds, keeps failing in one way.
 
@@ -85,7 +89,7 @@ def check_summarizer(n: int, connection: Connection, deadline: float) -> list[st
     def errors() -> list[str]:
         log = value(connection, "SELECT pg_read_binary_file(current_setting('data_directory') || '/../last.log') "
                                 "FROM pg_stat_activity WHERE wait_event = 'WalSummarizerError'")
-        return re.findall(r"walsummarizer ERROR: +(.*)", bytes(log or b"").decode(errors="replace"))
+        return _summarizer_errors(bytes(log or b""))
 
     earlier = len(errors())
     while found := errors():
@@ -209,7 +213,9 @@ class Backups:
                 # The server reports its progress every ten seconds for which it runs.
                 reports = re.findall(r"Summarization has reached.*", error.errors)
                 if len(reports) >= 4 and len(set(reports[-4:])) == 1:
-                    cluster.contradictions.append(f"the WAL summarizer of node {n} is stuck\n{reports[-1]}")
+                    errors = _summarizer_errors(Path(cluster.servers.places[n].dir, "last.log").read_bytes())
+                    cluster.contradictions.append(
+                        "\n".join([f"the WAL summarizer of node {n} is stuck", reports[-1], *errors[-1:]]))
                 raise
             except Refused as error:
                 if not re.search("manifest|WAL summar", str(error)):
