@@ -44,4 +44,11 @@ DUMP_CASES = {
         trigger="ALTER TABLE child VALIDATE CONSTRAINT k",
         control="ALTER TABLE parent VALIDATE CONSTRAINT k",
         question="SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'child'::regclass"),
+    "dump-inherited-comment": DumpCase(
+        steps="CREATE TABLE parent (a int) PARTITION BY LIST (a); CREATE TABLE child PARTITION OF parent DEFAULT; "
+              "CREATE TRIGGER k BEFORE UPDATE ON parent FOR EACH ROW "
+              "EXECUTE FUNCTION suppress_redundant_updates_trigger()",
+        trigger="COMMENT ON TRIGGER k ON child IS 'kept'",
+        control="COMMENT ON TRIGGER k ON parent IS 'kept'",
+        question="SELECT count(obj_description(oid, 'pg_trigger')) || ' comments' FROM pg_trigger"),
 }
