@@ -51,4 +51,9 @@ DUMP_CASES = {
         trigger="COMMENT ON TRIGGER k ON child IS 'kept'",
         control="COMMENT ON TRIGGER k ON parent IS 'kept'",
         question="SELECT count(obj_description(oid, 'pg_trigger')) || ' comments' FROM pg_trigger"),
+    "dump-child-expression": DumpCase(
+        steps=f"{FAMILY}; ALTER TABLE parent ADD c int GENERATED ALWAYS AS (a + 1) VIRTUAL",
+        trigger="ALTER TABLE child ALTER c SET EXPRESSION AS (a + 8)",
+        control="ALTER TABLE parent ALTER c SET EXPRESSION AS (a + 8)",
+        question="SELECT c FROM child"),
 }

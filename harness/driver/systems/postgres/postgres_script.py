@@ -46,6 +46,7 @@ combine_backups() {
   cp "$1.chain" "$dir/chain" && mkdir -p "$dir/n1" && pg_verifybackup -q "$1/data" &&
     pg_combinebackup --no-sync -T "$1/tablespace=$dir/n1/tablespace" -o "$dir/n1/data" $(cat "$1.chain")
 }"""
+ONLY_FULL = """keep_only_full() { [ ! -e "$dir/chain" ] || sed -i '2,$d' "$dir/chain"; }"""
 ARCHIVE = r"""archive=$dir/archive
 mkdir -m 777 "$archive"
 restore_point() {
@@ -171,6 +172,9 @@ class Script:
         is_incremental = self._backup == "incremental"
         lines = [f"{'next_backup' if is_incremental else 'base_backup'} {path}{port}"]
         functions = [FULL, *[INCREMENTAL] * is_incremental]
+        if is_incremental and self._tuning.get("incremental_on") == "full":
+            lines.insert(0, "keep_only_full")
+            functions.append(ONLY_FULL)
         if call.hold == 2:
             lines[:0] = ["add_tablespace", 'truncate -s 16M "$(echo "$dir"/n1/tablespace/PG_*)/filler"']
             functions += [TABLESPACE] * (not self._has_tablespace)
