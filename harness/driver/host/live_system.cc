@@ -1,5 +1,6 @@
 #include "harness/driver/host/live_system.h"
 
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -172,6 +173,9 @@ absl::Status LiveSystem::Open() {
     absl::StatusOr<std::unique_ptr<PrivateNetwork>> network = PrivateNetwork::Create(nodes);
     if (network.ok()) {
       network_ = *std::move(network);
+      // A killed PostgreSQL leaves a segment of shared memory, of which the machine has a few thousand. Those of a
+      // namespace go with its last process.
+      unshare(CLONE_NEWIPC);
       for (uint32_t end = 0; end <= nodes; ++end) guard_->AddNetwork(network_->NamespaceOf(end));
     } else {
       reduced_.push_back(
