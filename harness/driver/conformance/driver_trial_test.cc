@@ -128,7 +128,8 @@ INSTANTIATE_TEST_SUITE_P(
                       IncludedDriver{"example", HOLDFAST_TEST_DATA "/example/postgres_driver.py"},
                       IncludedDriver{"postgres", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-postgres", "", {"backup"}},
                       IncludedDriver{"postgres18", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-postgres", "postgres-18"},
-                      IncludedDriver{"redis", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-redis", "", {"file-quota"}},
+                      IncludedDriver{
+                          "redis", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-redis", "", {"file-quota", "file-limit"}},
                       IncludedDriver{"valkey", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-valkey", "valkey"},
                       IncludedDriver{"mongodb", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-mongodb", "mongodb"}),
     [](const auto& info) { return info.param.name; });
