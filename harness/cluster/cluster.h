@@ -81,7 +81,7 @@ class ClusterObserver {
   virtual void OnCatalogueEntry(const check::CatalogueEntry& /*entry*/) {}
 };
 
-// What a run that has failed knows beyond its violation.
+// A failed run leaves this evidence beside its violation.
 struct Evidence {
   uint32_t snapshot = 0;  // whose restore went wrong; 0: none did
   // The content that differed, if one did. Space 0 stands for all spaces.

@@ -44,7 +44,7 @@ struct ShownDefect {
   std::string needed_command = {};  // the name of the native command without which the script passes; may be empty
 };
 
-// What became of a backup that a finding has kept.
+// This is the result of restoring the backup that a finding has kept.
 struct RestoredEvidence {
   std::optional<check::Violation> violation;  // nullopt: the restore is right now
   bool is_same_version = false;               // The programs are those that made the backup.

@@ -76,7 +76,7 @@ struct ServerSetting {
   std::vector<std::string> values;  // worth trying; the first one is the default
 };
 
-// What a plan must have. Of a list of these, one has to hold; an empty list always does.
+// A plan must meet these conditions. A list of them is met if it is empty, or if one of its entries is met.
 struct Needs {
   uint32_t nodes = 0;                                             // at least so many
   std::map<std::string, std::vector<std::string>> settings = {};  // Each has one of these values.

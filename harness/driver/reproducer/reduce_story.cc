@@ -35,7 +35,8 @@ void OnlyLastBackup(Story* story) {
   });
 }
 
-// Of the commands that meet a backup, those before the quarters come before it, and those after them are left out.
+// Splits the commands that meet a backup into four quarters, and holds it only for those in [from, to). Earlier
+// commands are sent before the backup, and later ones are left out.
 Story WithQuartersHeld(Story story, int from, int to) {
   const ptrdiff_t held = std::ranges::count_if(story.scenes, &Scene::is_during);
   ptrdiff_t position = 0;

@@ -1,8 +1,8 @@
 // Makes a story as short as it can be while its script still shows the defect.
 //
-// What a try costs hardly depends on the length of the story, so the reductions that take away most come first: all
-// spaces but one, the hold of backups, refused commands, nodes, steps of an operator, whole kinds of commands. Then
-// come runs of scenes that get shorter down to single ones (delta debugging), settings, and sizes.
+// Each try starts servers, so the reductions that remove most come first: all spaces but one, nodes, refused commands,
+// crashes, steps of an operator, earlier backups, and whole kinds of commands. Then come runs of scenes that get
+// shorter down to single ones (delta debugging), the hold of backups, settings, and sizes.
 //
 // A function of the story and of the answers of `shows`.
 

@@ -1,4 +1,4 @@
-// What a script does: the steps of a plan, or the acts that a run has recorded.
+// A story is what a script does: the steps of a plan, or the acts that a run has recorded.
 //
 // A record has acts that overlap. A story has them one after the other, as one client sends them. The commands that met
 // a backup stand right before it, and a script sends them while it holds that backup.

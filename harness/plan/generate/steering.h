@@ -20,8 +20,8 @@
 
 namespace holdfast::plan {
 
-// What a defect needs. A plan with these settings leaves out the commands. If there are none, it gets another value for
-// one of the settings that the user has not fixed.
+// A defect needs these settings and commands. A plan with the settings leaves out the commands. If there are none, it
+// gets another value for one of the settings that the user has not fixed.
 struct Avoided {
   Needs needs = {};
   std::set<std::string> commands = {};
