@@ -18,7 +18,7 @@ SOURCE = Path(__file__).resolve().parents[3]
 PLAN = """format_version: 1 seed: 1 clients: 1 skip_epilogue: true system: "{system}"
 shape {{ nodes: 1 replication_factor: 1 tables: 1 tablets_per_table: 1 }}
 {settings}
-steps {{ salt: 1 workload {{ kind: OWN_COMMANDS clients: 1 size: 30 rest_us: 20000 objects: 2 commands: {commands} }} }}
+steps {{ salt: 1 workload {{ kind: OWN_COMMANDS clients: 1 size: 30 rest_us: 20000 objects: {objects} commands: {commands} }} }}
 steps {{ gap_us: 8000000 salt: 2 snapshot {{ create {{ snapshot: 1 tables: 0 }} }} }}
 steps {{ salt: 3 snapshot {{ restore {{ snapshot: 1 restoration: 1 }} }} }}
 """
@@ -34,9 +34,10 @@ class WithFinding(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stdout)
         return done.stdout
 
-    def find(self, system: str, settings: dict[str, str], commands: list[str], *flags: str) -> Path:
+    def find(self, system: str, settings: dict[str, str], commands: list[str], objects: int, *flags: str) -> Path:
         lines = (f'settings {{ name: "{name}" value: "{value}" }}' for name, value in settings.items())
-        (self.folder / "plan").write_text(PLAN.format(system=system, settings="\n".join(lines), commands=commands))
+        plan = PLAN.format(system=system, settings="\n".join(lines), commands=commands, objects=objects)
+        (self.folder / "plan").write_text(plan)
         self.run_words(1, HOLDFAST, "run", "--plan=plan", "--times=20", "--out=out", *flags)
         finding, = (self.folder / "out").iterdir()
         return finding
@@ -59,8 +60,9 @@ class WithFinding(unittest.TestCase):
 @unittest.skipUnless(shutil.which("redis-server"), "Redis is not installed")
 class Redis(WithFinding):
     def find_overflow(self, *flags: str) -> Path:
+        """A later write to a key hides the defect, so the commands are spread over many keys."""
         return self.find("redis", {"bitfield-overflow": "FAIL", "backup": "appendonlydir"},
-                         ["BITFIELD", "GETDEL/DELIFEQ/DELEX", "SADD", "SPOP"], *flags)
+                         ["BITFIELD", "GETDEL/DELIFEQ/DELEX", "SADD", "SPOP"], 1000, *flags)
 
     def test_a_finding_gets_a_short_script_and_keeps_its_backup(self) -> None:
         finding = self.find_overflow()
@@ -101,7 +103,7 @@ class Redis(WithFinding):
 class Postgres(WithFinding):
     def test_a_race_gets_a_script_that_holds_the_backup_and_the_finding_has_the_rows(self) -> None:
         finding = self.find("postgres", {"backup": "dump", "commands": "tables", "during_dump": "rewrites"},
-                            ["insert", "change-type"])
+                            ["insert", "change-type"], 2)
         self.assertRegex(self.check_script(finding), r"(?s)< postgres s\d\.t\d\|.*DEFECT")
         self.assertRegex((finding / "defect.sh").read_text(), r"await is_held\n\nsend sql <<'END'\n\* ALTER TABLE")
         self.assertRegex((finding / "evidence/rows.diff").read_text(), r"^table: s\d\.t\d.*\n-\(\d+,")
