@@ -228,6 +228,7 @@ class Proof {
     SetDeadline(defect_.search_ms);
     const std::optional<std::string> control = ChooseControl();
     const WrittenScript script = Written();
+    if (script.text.empty()) return NotShown("the driver has stopped to answer");  // Ctrl-C also ends the driver.
     ShownDefect shown{.script = script.text, .on_ext4 = wanted_.takes_power};
     while (shown.runs < runs && !IsOver()) {
       const size_t at_once = std::min<size_t>(runs_.at_once(), runs - shown.runs);

@@ -50,7 +50,7 @@ class Command:
             table = self._enter()
             statements = self._choose()
             if self._name in templates.TABLESPACES:
-                (self._export if self._name == "export" else self._import)(table)
+                (self._import if self._name == "import" and self._database in self._cluster.exported else self._export)(table)
             else:
                 self._run(statements)
         except Rejected as error:
@@ -132,8 +132,7 @@ class Command:
 
     def _import(self, table: Table) -> None:
         """Replaces the table by the one that was exported last."""
-        body, name = self._cluster.exported.get(self._database), self._words["t"]
-        require(body is not None, f"import {table.name}: no table was exported")
+        body, name = self._cluster.exported[self._database], self._words["t"]
         if _body(table) != body:
             self._run(f"DROP TABLE {name};; CREATE TABLE {name} ({body}")
         try:

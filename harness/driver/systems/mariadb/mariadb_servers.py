@@ -19,7 +19,10 @@ DATABASE = "holdfast"
 USUAL_SOCKET = "/run/mysqld/mysqld.sock"
 
 FIRST_STATEMENTS = {
-    "mariadb": "INSERT INTO mysql.global_priv SELECT '%', User, Priv FROM mysql.global_priv WHERE Host = '::1';\n",
+    # Without the lookup of names, the account for the machine's own name can't be used, and a dump of accounts would stop at it.
+    "mariadb": "INSERT INTO mysql.global_priv SELECT '%', User, Priv FROM mysql.global_priv WHERE Host = '::1';\n"
+               "UPDATE mysql.proxies_priv SET Host = '%' WHERE Host = @current_hostname AND Host != 'localhost';\n"
+               "DELETE FROM mysql.global_priv WHERE Host = @current_hostname AND Host != 'localhost';\n",
     "mysql": "SET sql_log_bin = OFF;\nCREATE USER root@'%';\nGRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;\n"}
 WITHOUT_SYS = "DROP DATABASE sys;\n"  # Its views are half of the files of a new MariaDB. Users' commands may expect them.
 INITIALIZE = {
@@ -150,6 +153,7 @@ class Servers:
             "innodb_flush_log_at_trx_commit": 1 if is_synced else 2, "sync_binlog": int(is_synced)}
         if not self.product.is_mysql:
             options["innodb_snapshot_isolation"] = "ON" if self.tuning["isolation"] == "repeatable read" else "OFF"
+            options["debug_no_sync"] = "OFF" if is_synced else "ON"  # Only a power loss could tell the difference.
         if self.tuning["binlog"] == "on":
             options |= self.product.binlog_options
         if self._is_sandboxed:

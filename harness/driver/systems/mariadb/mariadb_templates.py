@@ -19,7 +19,7 @@ NEW_SPACE = f"CREATE TABLE lasting ({COLUMNS}, KEY (a));; INSERT INTO lasting {F
 NEW_TABLE = f"CREATE TABLE $t ($columns) $engine;; INSERT IGNORE INTO $t {FILL}<5|40|300>"
 WORDS = {"xid": "$s-<2>", "first": "<3000>", "some": "<a = <100>|id % 50 = <50>|a % 7 = <7>>", "any": "<$t|$t|lasting>"}
 
-INSERT = f"INSERT <|IGNORE> INTO $any {FILL}<1|5|60>"
+INSERT = f"INSERT <|IGNORE|IGNORE> INTO $any {FILL}<1|5|60>"
 UPDATE = "UPDATE $any SET <a = (a + 1) % 100|b = SHA2(b, 224)|c = REPEAT(b, <0|3|400>)> WHERE $some"
 DELETE = "DELETE FROM $any WHERE $some"
 ROWS = {
