@@ -10,7 +10,6 @@ from __future__ import annotations
 import argparse
 import os
 import pwd
-import shutil
 import sys
 import tempfile
 from collections.abc import Callable
@@ -20,26 +19,84 @@ from scratch_server import Failed, Server, cleanup, restore, run
 Outcome = tuple[str, str]  # what was expected, and what came out
 
 
+def with_tables(*options: str) -> Server:
+    """Returns a new server with the tables t and u, whose 1,000 rows hold the name of their table."""
+    server = Server("data", *options)
+    for name in "tu":
+        server.sql(f"CREATE TABLE {name} (id int PRIMARY KEY, name char(1))", f"INSERT INTO {name} SELECT seq, '{name}' FROM seq_1_to_1000")
+    return server
+
+
+def compare(server: Server, restored: Callable[[], Server], *question: str) -> Outcome:
+    question = question or ("SELECT COUNT(*), name FROM t GROUP BY name", "CHECK TABLE t")
+    try:
+        return server.sql(*question), restored().answer(*question)
+    except Failed as error:
+        return server.sql(*question), f"the restore fails: {error}"
+
+
 def import_is_lost(control: bool) -> Outcome:
     """A tablespace is imported between a full and an incremental backup. The control takes a second full one."""
-    server = Server("data")
-    server.sql("CREATE TABLE t (id int PRIMARY KEY, age char(3))", "INSERT INTO t SELECT seq, 'old' FROM seq_1_to_1000",
-               "CREATE TABLE u LIKE t", "INSERT INTO u SELECT seq, 'new' FROM seq_1_to_1000")
-    server.sql("FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES")
-    server.checkpoint()
+    server = with_tables()
+    server.sql(*EXPORT)
     server.back_up("full")
-    server.sql("ALTER TABLE t DISCARD TABLESPACE")
-    for ending in ("ibd", "cfg"):
-        shutil.copy(f"u.{ending}", f"data/d/t.{ending}")
-    server.sql("ALTER TABLE t IMPORT TABLESPACE")
-    server.checkpoint()
+    server.sql(*IMPORT)
     server.back_up("later", "" if control else "full")
-    question = ["SELECT COUNT(*), age FROM t GROUP BY age", "CHECK TABLE t"]
-    return server.sql(*question), (restore("later") if control else restore("full", "later")).answer(*question)
+    return compare(server, lambda: restore("later") if control else restore("full", "later"))
 
 
+def import_during_backup(control: bool) -> Outcome:
+    """A tablespace is imported during a full backup. The control imports it before."""
+    server = with_tables()
+    server.sql(*EXPORT, *IMPORT * control)
+    server.back_up("full", during=IMPORT * (not control))
+    return compare(server, lambda: restore("full"))
+
+
+def during_increment(*statements: str) -> Callable[[bool], Outcome]:
+    def show(control: bool) -> Outcome:
+        """The statements come during an incremental backup. The control takes a second full one."""
+        server = with_tables()
+        server.back_up("full")
+        server.back_up("later", "" if control else "full", statements)
+        return compare(server, lambda: restore("later") if control else restore("full", "later"))
+    return show
+
+
+def after_backup(statements: list[str], instead: list[str], *options: str) -> Callable[[bool], Outcome]:
+    def show(control: bool) -> Outcome:
+        """The statements, or in the control the others, come after a backup, and the binlog has to bring them back."""
+        server = with_tables("--log-bin=binlog", *options)
+        server.back_up("full")
+        server.sql(*instead if control else statements)
+        return compare(server, lambda: server.replay("full"))
+    return show
+
+
+def before_dump(statements: list[str], instead: list[str], question: str) -> Callable[[bool], Outcome]:
+    def show(control: bool) -> Outcome:
+        """The statements, or in the control the others, come before a dump."""
+        server = with_tables()
+        server.sql(*instead if control else statements)
+        return compare(server, server.dump, question)
+    return show
+
+
+EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES"]
+IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
+SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
+VERSIONING = ["ALTER TABLE t ADD SYSTEM VERSIONING", "SET system_versioning_alter_history = KEEP"]
+TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
+    "import-during-backup": import_during_backup,
+    "swap-loses-table": during_increment(SWAP, "TRUNCATE u"),
+    "swap-stops-prepare": during_increment(SWAP),
+    "replay-versioned-alter": after_backup([*VERSIONING, "ALTER TABLE t ADD n int"], VERSIONING),
+    "replay-sequence-gtid": after_backup(
+        ["CREATE SEQUENCE q", "UPDATE t SET name = NEXTVAL(q) WHERE id = 1", "UPDATE t SET name = 'x' WHERE id = 2"],
+        ["CREATE SEQUENCE q", "UPDATE t SET name = 1 WHERE id = 1", "UPDATE t SET name = 'x' WHERE id = 2"], "--gtid-strict-mode"),
+    "dump-row-too-large": before_dump([TEN_BLOBS, "ALTER TABLE w ADD more blob FIRST"], [TEN_BLOBS], "SELECT COUNT(*) FROM w"),
 }
 
 

@@ -3,8 +3,12 @@ from __future__ import annotations
 
 import contextlib
 import os
+import select
+import socket
 import subprocess
+import threading
 import time
+from collections.abc import Sequence
 
 cleanup = contextlib.ExitStack()  # It ends the servers.
 OPTIONS = ["--innodb-log-file-size=16M", "--innodb-buffer-pool-size=32M", "--character-set-server=utf8mb4"]
@@ -30,6 +34,7 @@ class Server:
         self.data = os.path.abspath(name)
         self.login = ["--no-defaults", "--user=root", f"--socket={self.data}.sock"]
         self._options = ["--no-defaults", f"--datadir={self.data}", f"--tmpdir={os.getcwd()}", *OPTIONS, *options]
+        self._own_options = options
         is_new = not os.path.exists(name)
         if is_new:
             run("mariadb-install-db", *self._options, "--auth-root-authentication-method=normal", "--skip-test-db", "--skip-log-bin")
@@ -55,7 +60,7 @@ class Server:
 
     def sql(self, *statements: str) -> str:
         """Sends the statements in one session, and returns their results on one line."""
-        return " ".join(run("mariadb", *self.login, "--skip-column-names", "d", text=";\n".join(statements)).split())
+        return " ".join(run("mariadb", *self.login, "--skip-column-names", "--abort-source-on-error", "--default-character-set=utf8mb4", "d", text=";\n".join(statements)).split())
 
     def answer(self, *statements: str) -> str:
         """Returns the results or the error."""
@@ -67,15 +72,47 @@ class Server:
     def checkpoint(self) -> None:
         self.sql("SET GLOBAL innodb_log_checkpoint_now = ON")
 
-    def back_up(self, name: str, basis: str = "") -> None:
-        run("mariadb-backup", *self.login, "--backup", f"--target-dir={name}", *[f"--incremental-basedir={basis}"] * bool(basis))
+    def back_up(self, name: str, basis: str = "", during: Sequence[str] = ()) -> None:
+        """The statements of `during` are sent after the backup has copied InnoDB's files, and before it blocks DDL."""
+        self.checkpoint()
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(f"{name}.sock")
+            listener.listen()
+            threading.Thread(target=self._relay, args=(listener, during), daemon=True).start()
+            run("mariadb-backup", *self.login, f"--socket={os.path.abspath(name)}.sock", "--backup", f"--target-dir={name}",
+                *[f"--incremental-basedir={basis}"] * bool(basis))
+
+    def dump(self) -> Server:
+        """Returns a new server that has loaded a dump of this one."""
+        run("mariadb-dump", *self.login, "--routines", "--events", "--hex-blob", "--dump-history", "--result-file=dump.sql", "d")
+        new = Server("restored", *self._own_options)
+        new.sql("source dump.sql")
+        return new
+
+    def replay(self, backup: str) -> Server:
+        """Returns a new server that has the backup and then the rest of the binlog."""
+        with open(f"{backup}/xtrabackup_binlog_info", encoding="utf-8") as file:
+            name, offset, *_ = file.read().split()
+        run("mariadb-binlog", "--no-defaults", f"--start-position={offset}", "--result-file=binlog.sql", f"{self.data}/{name}")
+        new = restore(backup, options=self._own_options)
+        new.sql("source binlog.sql")
+        return new
+
+    def _relay(self, listener: socket.socket, during: Sequence[str]) -> None:
+        with contextlib.suppress(OSError), listener.accept()[0] as tool, socket.socket(socket.AF_UNIX) as server:
+            threading.Thread(target=self._relay, args=(listener, during), daemon=True).start()  # for the tool's next connection
+            server.connect(f"{self.data}.sock")
+            while data := (source := select.select([tool, server], [], [])[0][0]).recv(1 << 16):
+                if during and b"BACKUP STAGE BLOCK_DDL" in data:
+                    self.sql(*during)
+                (server if source is tool else tool).sendall(data)
 
 
-def restore(full: str, *increments: str) -> Server:
+def restore(full: str, *increments: str, options: Sequence[str] = ()) -> Server:
     """Prepares the backups, and starts a server on the result."""
     words = ["mariadb-backup", f"--defaults-file={full}/backup-my.cnf", f"--target-dir={full}"]
     run(*words, "--prepare")
     for increment in increments:
         run(*words, "--prepare", f"--incremental-dir={increment}")
     run("mariadb-backup", "--no-defaults", "--copy-back", f"--target-dir={full}", f"--datadir={os.path.abspath('restored')}")
-    return Server("restored")
+    return Server("restored", *options)
