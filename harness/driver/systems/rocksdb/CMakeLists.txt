@@ -1,0 +1,13 @@
+# The driver is in Python, and the folder above copies it. It builds its server from sources that lie beside it.
+file(GLOB server_sources CONFIGURE_DEPENDS *.h *.cc *.sh)
+install(FILES ${server_sources} DESTINATION lib/holdfast)
+foreach(file IN LISTS server_sources)
+  cmake_path(GET file FILENAME name)
+  configure_file(${file} ${PROJECT_BINARY_DIR}/harness/cli/${name} COPYONLY)
+endforeach()
+
+# Nothing links this. It shows warnings, and gives the server to clang-tidy.
+holdfast_library(holdfast_rocksdb_server SRCS rocksdb_server.cc DEPS holdfast_rocksdb COLD)
+
+add_test(NAME rocksdb_driver COMMAND holdfast systems test rocksdb)
+set_tests_properties(rocksdb_driver PROPERTIES LABELS "scenario;server" TIMEOUT 900 SKIP_REGULAR_EXPRESSION "is not installed")

@@ -1,0 +1,39 @@
+"""The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read."""
+from __future__ import annotations
+
+import random
+
+from holdfast_sdk import messages as pb
+from holdfast_sdk.grammar import Grammar
+from rocksdb_client import Connection, word
+
+KINDS = [pb.Description.ObjectKind("family", "column families", "rows"), pb.Description.ObjectKind("row", "rows", "rows")]
+FAMILIES = ["default", "orders", "balances", "Grüße"]
+POPULATE = [
+    *(f"create {word(family)}" for family in FAMILIES[1:]), "create empty",
+    f"write put default % empty-key put default empty % put {word('Grüße')} %00%0A%FF {word('Ελληνικά 🐘')}",
+    "write put default large large-*200000 " + " ".join(f"put default item{i} {i}" for i in range(40)), "flush-all",
+    "ingest put balances ingested in-a-file", "write delete-range default item2 item3 merge default item1 more", "persist"]
+CHANGES = ["write put default note<5> v<1000>", "write delete default note<5>", "write merge default notes <10>",
+           "flush <default|orders|balances>", "compact <default|orders|balances> % %FF"]
+ORDERS_KEPT = 10
+
+
+def commit(server: Connection, n: int) -> pb.Objects:
+    server.ask(f"transaction - put orders o{n} {n} put balances b{n % 8} {n} delete orders o{n - ORDERS_KEPT}")
+    return pb.Objects([pb.Objects.Object("row", f"orders:o{n}", value=str(n)),
+                       pb.Objects.Object("row", f"balances:b{n % 8}", value=str(n)),
+                       pb.Objects.Object("row", f"orders:o{n - ORDERS_KEPT}", is_gone=True)])
+
+
+def change(server: Connection, seed: int) -> str:
+    choices = random.Random(seed)
+    command = Grammar().expand(choices.choice(CHANGES), choices)
+    server.ask(command)
+    server.ask("persist")
+    return command
+
+
+def survey(server: Connection) -> pb.Objects:
+    things = ((key.partition(": "), value) for key, value in server.pairs("dump %").items())
+    return pb.Objects([pb.Objects.Object(kind, name, value=value) for (kind, _, name), value in things])

@@ -1,0 +1,158 @@
+"""Follows the content of each space from command to command, so that busy spaces are checked too.
+
+Holdfast itself compares only spaces that rest. Here a space is read before and after each command. Properties:
+1. It changes only by its commands, and not by those that only reorganise data. A crash may take back what was not synced.
+2. An imported column family has the rows of the exported one.
+3. A backup holds one of the states that the space had while the backup ran.
+
+Thread rule: a space gets one call at a time, and one backup runs at a time.
+"""
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from holdfast_sdk import Refused
+from holdfast_sdk.content import differences
+from holdfast_sdk.record import notes
+from rocksdb_client import Connection, Content, Ended, ErrorReply
+from rocksdb_commands import IN_STEPS, NEUTRAL
+
+# The states of a space during a backup, each after the command that led to it. The first one has no command.
+Moments = list[tuple[str, Content]]
+LINES_SHOWN = 6
+
+
+@dataclass
+class Space:
+    content: Content | None = field(default_factory=dict)  # None: unknown
+    life: str = ""  # of the server in whose memory a part of the content is; empty if all is durable
+    running: str = ""  # the command that is on its way
+    contradictions: list[str] = field(default_factory=list)
+
+
+def lines_about(expected: Content, found: Content) -> list[str]:
+    return [f"{one.key} is {one.found or 'missing'}, and should be {one.expected or 'absent'}"
+            for one in differences(expected, found)[:LINES_SHOWN]]
+
+
+def rows_of(content: Content, family: str) -> Content:
+    start = f"row: {family}:"
+    return {key[len(start):]: value for key, value in content.items() if key.startswith(start)}
+
+
+class Spaces:
+    def __init__(self, syncs: bool) -> None:
+        self.commands_done = 0
+        self._syncs = syncs
+        self._lock = threading.Lock()
+        self._spaces: dict[str, Space] = {}
+        self._moments: dict[str, Moments] = {}  # of the backup that runs; a space whose states are unknown has none
+        self._is_saving = False
+
+    def __getitem__(self, prefix: str) -> Space:
+        with self._lock:
+            if prefix not in self._spaces and self._is_saving:
+                self._moments[prefix] = [("", {})]
+            return self._spaces.setdefault(prefix, Space())
+
+    def prefixes(self) -> list[str]:
+        return list(self._spaces)
+
+    def read(self, server: Connection, prefix: str, persists: bool = False) -> Content:
+        """Returns the content after it has checked property 1."""
+        space, life = self[prefix], server.ask("life")[0]
+        if persists:
+            server.ask("persist")
+        found = self._dump(server, prefix)
+        with self._lock:
+            if space.content is None or space.life not in ("", life):
+                self._moments.pop(prefix, None)
+                space.life = life
+            elif found != space.content:
+                self._contradict(prefix, "has changed without a command", lines_about(space.content, found))
+            space.content = found
+            if persists:
+                space.life = ""
+        return found
+
+    def run(self, server: Connection, prefix: str, name: str, text: str) -> None:
+        """Raises Refused if the command is over and has not succeeded."""
+        space, verb, refusal = self[prefix], text.split()[0], None
+        try:
+            before, life = self.read(server, prefix), server.ask("life")[0]
+            with self._lock:
+                space.running = verb
+                if verb in IN_STEPS:
+                    self._moments.pop(prefix, None)
+            try:
+                server.ask(text)
+            except ErrorReply as error:
+                refusal = error
+            finally:
+                notes().command("db", text, name, refused=refusal is not None)
+            after = self._dump(server, prefix)
+        except Exception as error:
+            with self._lock:
+                if space.running and verb not in NEUTRAL:
+                    space.content = None
+                    self._moments.pop(prefix, None)
+                space.running = ""
+            raise Refused(f"{text}: {error}") if isinstance(error, (Ended, Refused)) else error
+        with self._lock:
+            space.content, space.running = after, ""
+            self.commands_done += 1
+            if after != before and not self._syncs:
+                space.life = life
+            if after != before and prefix in self._moments:
+                self._moments[prefix].append((text, after))
+        if verb in NEUTRAL and after != before:
+            self._contradict(prefix, f"was changed by {verb}", lines_about(before, after))
+        if verb == "copy" and not refusal:
+            if lines := lines_about(*(rows_of(after, family) for family in text.split()[1:3])):
+                self._contradict(prefix, "has an imported family that differs from the exported one", lines)
+        if refusal:
+            raise Refused(f"{text}: {refusal}")
+
+    @contextlib.contextmanager
+    def saving(self, life: str) -> Iterator[dict[str, Moments]]:
+        """Collects the moments of a backup. They are complete when the block has ended."""
+        with self._lock:
+            self._is_saving = True
+            moments = self._moments = {
+                prefix: [("", space.content)] for prefix, space in self._spaces.items()
+                if space.content is not None and space.life in ("", life) and space.running not in IN_STEPS}
+        try:
+            yield moments
+        finally:
+            with self._lock:
+                for prefix, space in self._spaces.items():
+                    if space.running and space.running not in NEUTRAL:  # The backup may have what it has done so far.
+                        moments.pop(prefix, None)
+                self._is_saving, self._moments = False, {}
+
+    def check_restore(self, server: Connection, moments: dict[str, Moments]) -> None:
+        """Checks property 3. REQUIRES: nothing was written since the restore."""
+        for prefix in {*self._spaces, *moments}:
+            self._spaces[prefix] = Space(content=None)
+            with contextlib.suppress(ErrorReply):
+                found = self.read(server, prefix)
+                states = [state for _, state in moments.get(prefix, [])]
+                if states and found not in states:
+                    nearest = min(states, key=lambda state: len(differences(state, found)))
+                    verbs = sorted({text.split()[0] for text, _ in moments[prefix][1:]})
+                    self._contradict(prefix, "is restored to a state that it never had during the backup", [
+                        f"it was changed meanwhile by: {', '.join(verbs) or 'nothing'}", "beside the nearest state:",
+                        *lines_about(nearest, found)])
+
+    def _dump(self, server: Connection, prefix: str) -> Content:
+        try:
+            return server.pairs(f"dump {prefix}")
+        except ErrorReply as error:
+            self._contradict(prefix, "can't be read", [str(error)])
+            raise
+
+    def _contradict(self, prefix: str, what: str, details: list[str]) -> None:
+        self._spaces[prefix].contradictions.append("\n".join([f'the space "{prefix[:-1]}" {what}', *details]))
