@@ -147,6 +147,7 @@ class Backups {
     row.reset();
     copy.Drop("imported");
     copy.FlushAll();
+    if (settings_["wal-dir"] == "apart") CopyFiles(path + "/wal", path + "/db", path + "/db");
   }
 
   static void CopyFiles(const std::string& from, const std::string& files, const std::string& wal) {

@@ -75,5 +75,7 @@ def draw(call: pb.Native, content: Container[str]) -> tuple[str, str]:
     own = [name for name in names if f"family: {name}" in content]
     new = [name for name in names if name not in own]
     name = choices.choice([one for one in call.commands or COMMANDS if new or "<new>" not in COMMANDS[one]] or ["create"])
-    text = Grammar({**RULES, "own": own or names, "new": new or names}).expand(COMMANDS[name], choices)
+    if not own and "<own>" in COMMANDS[name]:
+        name = "create"
+    text = Grammar({**RULES, "own": own or RULES["shared"], "new": new or names}).expand(COMMANDS[name], choices)
     return name, " ".join(text.replace("@", prefix).split())

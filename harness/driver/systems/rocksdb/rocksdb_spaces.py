@@ -43,6 +43,20 @@ def rows_of(content: Content, family: str) -> Content:
     return {key[len(start):]: value for key, value in content.items() if key.startswith(start)}
 
 
+def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
+    """Says how a restore differs from the states of its backup. The first command that it lacks tells causes apart."""
+    states = [state for _, state in moments]
+    lacked = next((i for i in range(1, len(states)) for change in differences(states[i - 1], states[i])
+                   if all(state.get(change.key) != found.get(change.key) for state in states[i:])), 0)
+    nearest = min(states, key=lambda state: len(differences(state, found)))
+    details = ["compared with the nearest of its states:", *lines_about(nearest, found)]
+    if not lacked:
+        return "is restored to a state that it never had during the backup", details
+    command = moments[lacked][0]
+    return (f"is restored without a command {command.split()[0]}, but not as it was before that",
+            [f"the command came during the backup: {command}", *details])
+
+
 class Spaces:
     def __init__(self, syncs: bool) -> None:
         self.commands_done = 0
@@ -139,13 +153,8 @@ class Spaces:
             self._spaces[prefix] = Space(content=None)
             with contextlib.suppress(ErrorReply):
                 found = self.read(server, prefix)
-                states = [state for _, state in moments.get(prefix, [])]
-                if states and found not in states:
-                    nearest = min(states, key=lambda state: len(differences(state, found)))
-                    verbs = sorted({text.split()[0] for text, _ in moments[prefix][1:]})
-                    self._contradict(prefix, "is restored to a state that it never had during the backup", [
-                        f"it was changed meanwhile by: {', '.join(verbs) or 'nothing'}", "beside the nearest state:",
-                        *lines_about(nearest, found)])
+                if moments.get(prefix) and all(found != state for _, state in moments[prefix]):
+                    self._contradict(prefix, *how_torn(moments[prefix], found))
 
     def _dump(self, server: Connection, prefix: str) -> Content:
         try:
