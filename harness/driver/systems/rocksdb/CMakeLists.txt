@@ -1,7 +1,8 @@
 # The driver is in Python, and the folder above copies it. It builds its server from sources that lie beside it.
-file(GLOB server_sources CONFIGURE_DEPENDS *.h *.cc *.sh)
+file(GLOB server_sources CONFIGURE_DEPENDS *.h *.cc)
 install(FILES ${server_sources} DESTINATION lib/holdfast)
-foreach(file IN LISTS server_sources)
+install(PROGRAMS rocksdb_server.sh DESTINATION lib/holdfast)
+foreach(file IN LISTS server_sources ITEMS rocksdb_server.sh)
   cmake_path(GET file FILENAME name)
   configure_file(${file} ${PROJECT_BINARY_DIR}/harness/cli/${name} COPYONLY)
 endforeach()

@@ -13,6 +13,7 @@
 
 #include <filesystem>
 #include <limits>
+#include <ostream>
 
 #include "rocksdb_database.h"
 
@@ -43,6 +44,13 @@ class Backups {
     }
   }
 
+  // Purges all but the newest --keep backups if that is given, and prints the names of the others.
+  void List(std::ostream& out) {
+    OpenEngine();
+    if (!settings_["keep"].empty()) Check(engine_->PurgeOldBackups(std::stoi(settings_["keep"])));
+    for (const rocksdb::BackupInfo& backup : OpenEngine()) out << backup.app_metadata << "\n";
+  }
+
   // Replaces a backup that nobody restores, but that shares files with the others.
   void ReplaceSpare(const Database& db) {
     if (!UsesEngine()) Refuse("there is no BackupEngine");
@@ -55,6 +63,7 @@ class Backups {
   // `directory` is empty. With --restore=MODE another backup is restored and opened there first, since the modes
   // differ in what they do with existing files.
   void Restore(const std::string& path, const std::string& directory) {
+    std::filesystem::create_directories(directory);
     const std::string files = directory + "/db";
     const std::string wal = settings_["wal-dir"] == "apart" ? directory + "/wal" : files;
     if (!UsesEngine()) return CopyFiles(path + "/db", files, wal);

@@ -15,6 +15,7 @@ import random
 import shutil
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from holdfast_sdk import Refused, Uncertain
@@ -24,7 +25,9 @@ from holdfast_sdk.record import notes
 from rocksdb_client import Connection, word
 from rocksdb_spaces import Moments, Spaces
 
+CHANCES = [0, 0.1, 0.3, 0.3]  # that a backup stops at a point. With 0 it races with the commands.
 STAND_S_MAX = 0.25
+TURN_S_MAX = 1.5  # A command and a backup may need each other to go on.
 COMMANDS_AT_POINT_MAX = 12
 
 
@@ -42,7 +45,11 @@ class Backups:
 
     def __init__(self, place: pb.Place, uses_engine: bool, spaces: Spaces) -> None:
         self.turn = threading.Lock()  # for backups, and for procedures that would wait for them
-        self.hold = ""  # the line of a script that leads the running backup to the point where it stands
+        self._changed = threading.Condition()  # for the next four
+        self._hold = ""  # the line of a script that leads the running backup to the point where it stands
+        self._moves = False  # A backup is on its way to its next point.
+        self._commands = 0  # on their way
+        self._noted: dict[int, str] = {}  # by space: the last hold in the record
         self._place, self._uses_engine, self._spaces = place, uses_engine, spaces
         self._copying = threading.Lock()
         self._copied: dict[Path, list[tuple[str, int, int]]] = {}  # by snapshot: its checkpoint at the last copy
@@ -52,16 +59,37 @@ class Backups:
         target = path if self._uses_engine else self._on_node(path)
         with self.turn, Connection(self._place, deadline) as server:
             life = server.ask("life")[0]
-            with self._spaces.saving(life) as moments:
-                notes().mark("backup_begins")
-                points = self._step_through(server, target)
-                notes().mark("backup_ends")
+            chance = random.choice(CHANCES) if self._spaces.prefixes() else 0
+            try:
+                self._set(moves=chance > 0)
+                with self._spaces.saving(life) as moments:
+                    notes().mark("backup_begins")
+                    points = self._step_through(server, target, chance)
+                    notes().mark("backup_ends")
+            finally:
+                self._set(moves=False)
             path.mkdir()
             (path / "moments.json").write_text(json.dumps(moments))
             if not self._uses_engine:
                 with self._copying:
                     self._copy(server, path)
         return points
+
+    @contextlib.contextmanager
+    def command(self, space: int) -> Iterator[None]:
+        """A native command runs in this block. It takes turns with a backup that stops, so that a script can repeat both."""
+        with self._changed:
+            self._changed.wait_for(lambda: not self._moves, TURN_S_MAX)
+            self._commands += 1
+            if self._hold and self._noted.get(space) != self._hold:  # A script may have only one of the spaces.
+                self._noted[space] = self._hold
+                notes().command("db", self._hold)
+        try:
+            yield
+        finally:
+            with self._changed:
+                self._commands -= 1
+                self._changed.notify_all()
 
     def follow_checkpoints(self, server: Connection) -> None:
         with self._copying:
@@ -81,21 +109,24 @@ class Backups:
     def _on_node(self, path: Path) -> Path:
         return Path(self._place.dir, path.name)
 
-    def _step_through(self, server: Connection, target: Path) -> list[str]:
+    def _set(self, moves: bool, hold: str = "") -> None:
+        with self._changed:
+            self._moves, self._hold = moves, hold
+            self._changed.notify_all()
+            self._changed.wait_for(lambda: not moves or self._commands == 0, TURN_S_MAX)
+
+    def _step_through(self, server: Connection, target: Path, chance: float) -> list[str]:
         """The later points of a function are mostly those of a loop, and get less weight."""
-        chance = random.choice([0, 0.1, 0.3, 0.3]) if self._spaces.prefixes() else 0
         points = []
-        try:
-            while (point := server.ask(f"backup {word(str(target))} {'next' if chance else 'end'}")[0]) != "end":
-                if random.random() >= chance / max(1, int(point.partition("#")[2]) - 1) ** 2:
-                    continue
-                self.hold = f"hold {target.name} {point}"
-                before = self._spaces.commands_done
-                enough = before + random.randint(1, COMMANDS_AT_POINT_MAX)
-                poll(lambda: self._spaces.commands_done >= enough, time.time() + STAND_S_MAX, every_s=0.002)
-                points += [point] * (self._spaces.commands_done > before)
-        finally:
-            self.hold = ""
+        while (point := server.ask(f"backup {word(str(target))} {'next' if chance else 'end'}")[0]) != "end":
+            if random.random() >= chance / max(1, int(point.partition("#")[2]) - 1) ** 2:
+                continue
+            before = self._spaces.commands_done
+            enough = before + random.randint(1, COMMANDS_AT_POINT_MAX)
+            self._set(moves=False, hold=f"hold {target.name} {point}")
+            poll(lambda: self._spaces.commands_done >= enough, time.time() + STAND_S_MAX, every_s=0.005)
+            self._set(moves=True)
+            points += [point] * (self._spaces.commands_done > before)
         return points
 
     def _copy(self, server: Connection, path: Path) -> None:

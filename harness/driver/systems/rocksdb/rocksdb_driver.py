@@ -22,7 +22,7 @@ from holdfast_sdk.tools import run
 from rocksdb_backups import Backups, moments_of
 from rocksdb_client import Connection, Content, Ended, ErrorReply, text_of, word
 from rocksdb_commands import draw, families, prefix_of
-from rocksdb_settings import Installation
+from rocksdb_settings import SERVER, Installation
 from rocksdb_spaces import Moments, Spaces
 
 SHARED_FAMILIES = ["default", "left", "right"]
@@ -61,11 +61,12 @@ class RocksDriver(Driver):
             families=families(self.installation.since(8, 3)), variants=variants, sample=rocksdb_sample.KINDS)
 
     def program(self, *arguments: str) -> list[str]:
-        return ["bash", "-c", 'program=$("${@:1:3}") && exec "$program" "${@:4}"', "rocksdb", *self.installation.build,
-                f"--dir={self.place.dir}", *self.installation.arguments(self.settings), *arguments]
+        return [SERVER, f"--dir={self.place.dir}", *self.installation.arguments(self.settings), *arguments]
 
     def node(self, call: pb.Node, deadline: float) -> pb.NodeCommand:
         self.servers, self.place, self.settings = call, call.cluster[0], self.installation.settings(call.tuning)
+        if call.user_backup:  # A user's commands can then ask the server for a checkpoint.
+            self.settings["backup"] = "checkpoint"
         self.repository = Path(self.place.dir).with_name("repository")
         self.uses_engine = self.settings["backup"].startswith("engine")
         known = self.spaces.prefixes() if call.restored and hasattr(self, "spaces") else []
@@ -75,7 +76,8 @@ class RocksDriver(Driver):
         self.backups = Backups(self.place, self.uses_engine, self.spaces)
         words = self.program(f"--repository={self.repository}", f"--host={self.place.host}",
                              f"--port={self.place.ports['client']}")
-        return pb.NodeCommand(prepare=[pb.Command(self.installation.build)], command=pb.Command(words),
+        return pb.NodeCommand(prepare=[pb.Command([SERVER, "--version"])], command=pb.Command(words),
+                              env=self.installation.environment, client_env=self.installation.environment,
                               ready=pb.NodeCommand.Ready("tcp", "client"))
 
     def setup(self, call: pb.Setup, deadline: float) -> None:
@@ -142,9 +144,8 @@ class RocksDriver(Driver):
             if self.servers.user_backup and self.servers.user_backup.covers != "covers_missing":
                 return pb.NativeDone(rocksdb_sample.change(server, call.seed))
             name, text = draw(call, self.spaces[prefix_of(call.space)].content or {})
-            if hold := self.backups.hold:
-                notes().command("db", hold)
-            self.spaces.run(server, prefix_of(call.space), name, text)
+            with self.backups.command(call.space):
+                self.spaces.run(server, prefix_of(call.space), name, text)
         return pb.NativeDone(text)
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
@@ -191,7 +192,8 @@ class RocksDriver(Driver):
         require((path / "moments.json").exists(), "there is no complete backup")
         kept = next(path.glob("snapshot-*"), None)
         repository = path / "repository" if kept else self.repository
-        run(self.program(f"--repository={repository}", f"--restore-from={kept or path}"), deadline)
+        run(self.program(f"--repository={repository}", f"--restore-from={kept or path}"), deadline,
+            env=self.installation.environment)
         self.unchecked_restore = moments_of(path)
 
     def keep(self, call: pb.Keep, deadline: float) -> None:

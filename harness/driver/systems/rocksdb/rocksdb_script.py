@@ -21,18 +21,24 @@ ask() {
 }
 
 # Sends each line. "hold NAME POINT" lets that backup run up to a point in a function of RocksDB, where it stands still.
-# The states that the database has during a backup are noted.
+# If it does not pass that point, it stops at that of a later line. The states of the database during a backup are noted.
 db() {
-  local verb rest
-  while read -r verb rest; do
-    if [ "$verb" != hold ]; then ask "$verb" "$rest"; elif [ -n "${planned[${rest% *}]-}" ]; then run_backup $rest; fi
+  local verb name rest
+  mapfile -t lines
+  for i in "${!lines[@]}"; do
+    read -r verb name rest <<<"${lines[i]}"
+    if [ "$verb" != hold ]; then
+      ask "${lines[i]}"
+    elif [ -n "${planned[$name]-}" ]; then
+      run_backup "$name" $(printf '%s\n' "${lines[@]:i}" | sed -n "s/^hold $name //p")
+    fi
     [ ! -e "$dir/states" ] || ask dump s | md5sum >>"$dir/states"
   done
 }
 declare -A planned=()
 run_backup() {
   ask dump s | md5sum >>"$dir/states"
-  ask backup "$dir/$1" "$2" >/dev/null || return
+  ask backup "$dir/$1" "${@:2}" >/dev/null || return
   [ "$2" != end ] || mv "$dir/states" "$dir/$1.states"
 }
 
@@ -55,7 +61,8 @@ def program_lines(installation: Installation) -> str:
     for file in sorted(file for kind in ("h", "cc", "sh") for file in SOURCES.glob(f"rocksdb_*.{kind}")):
         lines += [f"cat >\"$dir/source/{file.name}\" <<'SOURCE'", *filter(None, file.read_text().splitlines()), "SOURCE"]
     prefix = shlex.quote(str(installation.prefix))
-    return "\n".join([*lines, f'program=$(bash "$dir/source/rocksdb_build.sh" "${{ROCKSDB_PREFIX:-{prefix}}}") || exit 125'])
+    return "\n".join([*lines, f"export ROCKSDB_PREFIX=${{ROCKSDB_PREFIX:-{prefix}}}", "program=$dir/source/rocksdb_server.sh",
+                      'chmod +x "$program" && "$program" --version || exit 125'])
 
 
 def lines_for(installation: Installation, servers: pb.Node, call: pb.Script) -> pb.ScriptLines:

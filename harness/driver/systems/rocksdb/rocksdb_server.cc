@@ -2,6 +2,9 @@
 //
 //   rocksdb-server --dir=DIR --host=ADDRESS --port=PORT SETTINGS    serves the database in DIR
 //   rocksdb-server --dir=DIR --restore-from=PATH SETTINGS           restores a backup into the empty DIR, and ends
+//   rocksdb-server --dir=DIR --save-as=PATH SETTINGS                backs up the database in DIR, and ends
+//   rocksdb-server --repository=DIR [--keep=N]                      purges all but N backups, and lists the others
+//   rocksdb-server --version
 //
 // A client sends a command in each line. The reply ends with a line "ok" or "error REASON". After an error of the disk,
 // the server closes its connections without a reply and starts anew, as an application under a supervisor would.
@@ -118,8 +121,8 @@ class Server {
     calls_->Run(name, words, out);
   }
 
-  // backup PATH POINT begins that backup if it is a new one, lets it run to the point, and prints where it stands.
-  // POINT may also be "next" or "end".
+  // backup PATH POINT... begins that backup if it is a new one, lets it run to any of the points, and prints where it
+  // stands. A POINT may also be "next" or "end".
   void RunBackup(Words& words, std::ostream& out) {
     const std::lock_guard lock(backup_mutex_);
     if (const std::string path = words.Take(); path != backup_path_) {
@@ -131,7 +134,9 @@ class Server {
         backup_status_ = StatusOf([&] { backups_.Save(*db_, path); });
       });
     }
-    const std::string point = stepper_.RunTo(words.Take());
+    std::set<std::string> goals = {words.Take()};
+    while (!words.empty()) goals.insert(words.Take());
+    const std::string point = stepper_.RunTo(goals);
     if (point == Stepper::kEnd && !backup_status_.ok()) Refuse("the backup failed: " + backup_status_.ToString());
     out << point << "\n";
   }
@@ -147,6 +152,20 @@ class Server {
   std::string backup_path_;
   rocksdb::Status backup_status_;
 };
+
+void RunOnce(const Settings& settings) {
+  Stepper stepper;
+  Backups backups(settings, &stepper);
+  if (!settings["version"].empty()) {
+    std::cout << "RocksDB " << rocksdb::GetRocksVersionAsString() << std::endl;
+  } else if (!settings["restore-from"].empty()) {
+    backups.Restore(settings["restore-from"], settings["dir"]);
+  } else if (!settings["save-as"].empty()) {
+    backups.Save(Database(settings, settings["dir"]), settings["save-as"]);
+  } else {
+    backups.List(std::cout);
+  }
+}
 
 using MutexCall = int (*)(pthread_mutex_t*);
 MutexCall OfLibrary(const char* name) { return reinterpret_cast<MutexCall>(dlsym(RTLD_NEXT, name)); }
@@ -181,14 +200,10 @@ int main(int count, char** arguments) {
   using namespace holdfast::rocks;
   arguments_of_process = arguments;
   const Settings settings({arguments + 1, arguments + count});
-  const std::string backup = settings["restore-from"];
-  const rocksdb::Status status = StatusOf([&] {
-    if (backup.empty()) Server(settings).Listen();
-    Stepper stepper;
-    Backups(settings, &stepper).Restore(backup, settings["dir"]);
-  });
+  const bool serves = !settings["port"].empty();
+  const rocksdb::Status status = StatusOf([&] { serves ? Server(settings).Listen() : RunOnce(settings); });
   if (status.ok()) return 0;
-  if (backup.empty() && IsOfDisk(status)) {
+  if (serves && IsOfDisk(status)) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     StartAnew(status.ToString());
   }

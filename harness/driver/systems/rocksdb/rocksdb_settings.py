@@ -11,6 +11,7 @@ from holdfast_sdk.settings import chosen
 from holdfast_sdk.tools import version_numbers
 
 SOURCES = Path(__file__).resolve().parent
+SERVER = str(SOURCES / "rocksdb_server.sh")
 # The server gets these as --name=value. The first value of each is what it does without the argument.
 OWN = {"backup": ["engine", *["checkpoint"] * 4, "engine-without-wal", "export"],
        "flush": ["no", "yes", "yes", "large-wal"], "durability": ["lazy", "sync", "sync", "no-wal"],
@@ -49,7 +50,7 @@ class Installation:
         self.prefix = next((place for place in places if (place / "include/rocksdb/version.h").exists()), places[-1])
         self.version = ".".join(re.findall(r"#define ROCKSDB_(?:MAJOR|MINOR|PATCH) (\d+)", self._header("version.h")))
         self._options = set(re.findall(r" (\w+) =", self._header("options.h") + self._header("advanced_options.h")))
-        self.build = ["bash", str(SOURCES / "rocksdb_build.sh"), str(self.prefix)]
+        self.environment = {"ROCKSDB_SERVER": SERVER, "ROCKSDB_PREFIX": str(self.prefix)}
 
     def missing_packages(self) -> list[str]:
         return ["librocksdb-dev"] * (not self.version) + ["g++"] * (not shutil.which(os.environ.get("CXX") or "c++"))

@@ -20,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -33,10 +34,10 @@ class Stepper {
 
   // Lets the earlier work end. The new one stands still until RunTo.
   void Begin(std::function<void()> work) {
-    RunTo(kEnd);
+    RunTo({kEnd});
     const std::lock_guard lock(mutex_);
     at_ = "beginning";
-    goal_.clear();
+    goals_.clear();
     passed_.clear();
     std::thread([this, work = std::move(work)] {
       Stand(at_);
@@ -47,13 +48,13 @@ class Stepper {
     }).detach();
   }
 
-  // Returns the point at which the work stands then, which is kEnd if it did not come to the goal.
-  std::string RunTo(const std::string& goal) {
+  // Returns the point at which the work stands then, which is kEnd if it did not come to any of the goals.
+  std::string RunTo(const std::set<std::string>& goals) {
     std::unique_lock lock(mutex_);
-    if (at_ == kEnd || at_ == goal) return at_;
-    goal_ = goal;
+    if (at_ == kEnd || goals.contains(at_)) return at_;
+    goals_ = goals;
     changed_.notify_all();
-    changed_.wait(lock, [this] { return goal_.empty() || at_ == kEnd; });
+    changed_.wait(lock, [this] { return goals_.empty() || at_ == kEnd; });
     return at_;
   }
 
@@ -88,12 +89,12 @@ class Stepper {
 
   void Stand(const std::string& point) {
     std::unique_lock lock(mutex_);
-    if (point != at_ && (goal_ == kNext || goal_ == point)) {
+    if (point != at_ && (goals_.contains(kNext) || goals_.contains(point))) {
       at_ = point;
-      goal_.clear();
+      goals_.clear();
       changed_.notify_all();
     }
-    if (!changed_.wait_for(lock, kStandMax, [this] { return !goal_.empty(); })) goal_ = kEnd;
+    if (!changed_.wait_for(lock, kStandMax, [this] { return !goals_.empty(); })) goals_ = {kEnd};
   }
 
   // Returns the innermost function of RocksDB on the stack that is no part of a mutex or a file system.
@@ -125,7 +126,7 @@ class Stepper {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::string at_ = kEnd;
-  std::string goal_;                        // empty while the work stands still
+  std::set<std::string> goals_ = {kEnd};    // empty while the work stands still
   std::map<std::string, int> passed_;       // points so far, by function
   std::map<void*, std::string> functions_;  // dladdr is slow.
 };
