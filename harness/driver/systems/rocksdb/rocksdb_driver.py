@@ -12,7 +12,7 @@ from pathlib import Path
 
 import rocksdb_sample
 import rocksdb_script
-from holdfast_sdk import Driver, Refused, require
+from holdfast_sdk import Driver, Refused, Uncertain, require
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, in_range
 from holdfast_sdk.polling import eventually
@@ -20,7 +20,7 @@ from holdfast_sdk.record import notes
 from holdfast_sdk.settings import offered
 from holdfast_sdk.tools import run
 from rocksdb_backups import Backups, moments_of
-from rocksdb_client import Connection, Content, Ended, ErrorReply, text_of, word
+from rocksdb_client import Connection, Content, Ended, text_of, word
 from rocksdb_commands import draw, families, prefix_of
 from rocksdb_settings import SERVER, Installation
 from rocksdb_spaces import Moments, Spaces
@@ -150,16 +150,15 @@ class RocksDriver(Driver):
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
         prefixes, rows = [prefix_of(call.space)] if call.space else self.spaces.prefixes(), {}
-        with Connection(self.place, deadline) as server:
-            self.backups.follow_checkpoints(server)
-            for prefix in prefixes:
-                try:
+        try:
+            with Connection(self.place, deadline) as server:
+                self.backups.follow_checkpoints(server)
+                for prefix in prefixes:
                     rows.update(self.spaces.read(server, prefix, persists=True))
-                except ErrorReply:
-                    if not self.spaces[prefix].contradictions:
-                        raise
-        return pb.Rows(as_rows(rows.items()),
-                       contradictions=[text for prefix in prefixes for text in self.spaces[prefix].contradictions[:1]])
+        except (Refused, Uncertain):
+            if not self.spaces.contradictions:  # One of them may be the reason.
+                raise
+        return pb.Rows(as_rows(rows.items()), contradictions=self.spaces.contradictions[:1])
 
     # --- The sample database.
     def populate(self, call: pb.Populate, deadline: float) -> None:

@@ -7,7 +7,8 @@
 //   rocksdb-server --version
 //
 // A client sends a command in each line. The reply ends with a line "ok" or "error REASON". After an error of the disk,
-// the server closes its connections without a reply and starts anew, as an application under a supervisor would.
+// the server closes its connections without a reply and starts anew, as an application under a supervisor would. Any
+// other error that stops all writes ends it.
 //
 // Each connection has a thread.
 
@@ -29,10 +30,15 @@ namespace {
 
 char** arguments_of_process = nullptr;
 
+[[noreturn]] void End(const std::string& reason) {
+  std::cerr << reason << std::endl;
+  std::_Exit(1);
+}
+
 [[noreturn]] void StartAnew(const std::string& reason) {
   std::cerr << "starting anew: " << reason << std::endl;
   execv("/proc/self/exe", arguments_of_process);
-  std::_Exit(1);
+  End("the program can't be started again");
 }
 
 rocksdb::Status StatusOf(const std::function<void()>& work) {
@@ -77,8 +83,7 @@ class Server {
     if (inet_pton(AF_INET, settings_["host"].c_str(), &address.sin_addr) != 1 ||
         bind(listener, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
         listen(listener, SOMAXCONN) != 0) {
-      std::cerr << "can't listen on " << settings_["host"] << ":" << settings_["port"] << std::endl;
-      std::_Exit(1);
+      End("can't listen on " + settings_["host"] + ":" + settings_["port"]);
     }
     while (true) {
       const int connection = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
@@ -95,7 +100,8 @@ class Server {
     for (ssize_t size = 0; (size = getline(&line, &capacity, input)) > 0 && line[size - 1] == '\n';) {
       std::ostringstream out;
       const rocksdb::Status status = StatusOf([&] { Run(Words(line), out); });
-      if (IsOfDisk(status) || status.severity() != rocksdb::Status::kNoError) StartAnew(status.ToString());
+      if (IsOfDisk(status)) StartAnew(status.ToString());
+      if (status.severity() != rocksdb::Status::kNoError) End(status.ToString());
       const std::string reply = status.ok() ? out.str() + "ok\n" : "error " + status.ToString() + "\n";
       if (send(connection, reply.data(), reply.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(reply.size())) break;
     }
@@ -207,6 +213,5 @@ int main(int count, char** arguments) {
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
     StartAnew(status.ToString());
   }
-  std::cerr << status.ToString() << std::endl;
-  return 1;
+  End(status.ToString());
 }

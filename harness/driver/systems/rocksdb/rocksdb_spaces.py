@@ -30,7 +30,6 @@ class Space:
     content: Content | None = field(default_factory=dict)  # None: unknown
     life: str = ""  # of the server in whose memory a part of the content is; empty if all is durable
     running: str = ""  # the command that is on its way
-    contradictions: list[str] = field(default_factory=list)
 
 
 def lines_about(expected: Content, found: Content) -> list[str]:
@@ -60,6 +59,7 @@ def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
 class Spaces:
     def __init__(self, syncs: bool) -> None:
         self.commands_done = 0
+        self.contradictions: list[str] = []
         self._syncs = syncs
         self._lock = threading.Lock()
         self._spaces: dict[str, Space] = {}
@@ -164,4 +164,4 @@ class Spaces:
             raise
 
     def _contradict(self, prefix: str, what: str, details: list[str]) -> None:
-        self._spaces[prefix].contradictions.append("\n".join([f'the space "{prefix[:-1]}" {what}', *details]))
+        self.contradictions.append("\n".join([f'the space "{prefix[:-1]}" {what}', *details]))
