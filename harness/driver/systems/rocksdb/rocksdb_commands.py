@@ -52,6 +52,8 @@ FAMILIES = {
 }
 # These are made of several steps, of which a backup may have the first ones.
 IN_STEPS = {"copy", "clip"}
+# These change the data without the WAL.
+IN_MANIFEST = {"create", "drop", "ingest", "delete-files"}
 # These change how the data is stored, and not the data.
 NEUTRAL = {"set-options", "set-db-options", "flush", "flush-all", "snapshot", "compact", "compact-files", "flush-wal",
            "sync-wal", "verify-checksums", "idle"}

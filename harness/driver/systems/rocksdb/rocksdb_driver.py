@@ -70,7 +70,8 @@ class RocksDriver(Driver):
         self.repository = Path(self.place.dir).with_name("repository")
         self.uses_engine = self.settings["backup"].startswith("engine")
         known = self.spaces.prefixes() if call.restored and hasattr(self, "spaces") else []
-        self.spaces = Spaces(syncs=self.settings["durability"] == "sync")
+        self.spaces = Spaces(syncs=self.settings["durability"] == "sync",
+                             saves_wal=not {"no-wal", "engine-without-wal"} & {*self.settings.values()})
         if self.unchecked_restore is not None:
             self.unchecked_restore = {**dict.fromkeys(known, []), **self.unchecked_restore}
         self.backups = Backups(self.place, self.uses_engine, self.spaces)

@@ -18,7 +18,7 @@ from holdfast_sdk import Refused
 from holdfast_sdk.content import differences
 from holdfast_sdk.record import notes
 from rocksdb_client import Connection, Content, Ended, ErrorReply
-from rocksdb_commands import IN_STEPS, NEUTRAL
+from rocksdb_commands import IN_MANIFEST, IN_STEPS, NEUTRAL
 
 # The states of a space during a backup, each after the command that led to it. The first one has no command.
 Moments = list[tuple[str, Content]]
@@ -45,11 +45,13 @@ def rows_of(content: Content, family: str) -> Content:
 def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
     """Says how a restore differs from the states of its backup. The first command that it lacks tells causes apart."""
     states = [state for _, state in moments]
-    lacked = next((i for i in range(1, len(states)) for change in differences(states[i - 1], states[i])
-                   if all(state.get(change.key) != found.get(change.key) for state in states[i:])), 0)
-    nearest = min(states, key=lambda state: len(differences(state, found)))
-    details = ["compared with the nearest of its states:", *lines_about(nearest, found)]
-    if not lacked:
+    near = min(range(len(states)), key=lambda i: len(differences(states[i], found)))
+    details = ["compared with the nearest of its states:", *lines_about(states[near], found)]
+    # For each thing that differs, this is the command that gave it the value of the nearest state, or else the next one.
+    lacked = min(max((i for i in range(1, near + 1) if states[i].get(one.key) != states[i - 1].get(one.key)
+                      and found.get(one.key) not in [state.get(one.key) for state in states[i:] if one.key in state]),
+                     default=near + 1) for one in differences(states[near], found))
+    if lacked == len(states):
         return "is restored to a state that it never had during the backup", details
     command = moments[lacked][0]
     return (f"is restored without a command {command.split()[0]}, but not as it was before that",
@@ -57,10 +59,12 @@ def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
 
 
 class Spaces:
-    def __init__(self, syncs: bool) -> None:
+    def __init__(self, syncs: bool, saves_wal: bool) -> None:
         self.commands_done = 0
         self.contradictions: list[str] = []
         self._syncs = syncs
+        # Without a WAL nothing orders writes with the commands that go straight to the MANIFEST.
+        self._unordered = IN_STEPS if saves_wal else IN_STEPS | IN_MANIFEST
         self._lock = threading.Lock()
         self._spaces: dict[str, Space] = {}
         self._moments: dict[str, Moments] = {}  # of the backup that runs; a space whose states are unknown has none
@@ -99,7 +103,7 @@ class Spaces:
             before, life = self.read(server, prefix), server.ask("life")[0]
             with self._lock:
                 space.running = verb
-                if verb in IN_STEPS:
+                if verb in self._unordered:
                     self._moments.pop(prefix, None)
             try:
                 server.ask(text)
@@ -137,7 +141,7 @@ class Spaces:
             self._is_saving = True
             moments = self._moments = {
                 prefix: [("", space.content)] for prefix, space in self._spaces.items()
-                if space.content is not None and space.life in ("", life) and space.running not in IN_STEPS}
+                if space.content is not None and space.life in ("", life) and space.running not in self._unordered}
         try:
             yield moments
         finally:
