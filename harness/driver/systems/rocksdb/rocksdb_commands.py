@@ -58,6 +58,8 @@ IN_MANIFEST = {"create", "drop", "ingest", "delete-files"}
 NEUTRAL = {"set-options", "set-db-options", "flush", "flush-all", "snapshot", "compact", "compact-files", "flush-wal",
            "sync-wal", "verify-checksums", "idle"}
 OWN_FAMILIES = 4
+PROCEDURES = {"reopen": ["reopen"], "flush": ["flush-all"], "spare-backup": ["spare-backup"],
+              "compact": [f"compact {family} % %FF" for family in ("default", "left", "right")]}
 
 
 def families(has_clip: bool) -> list[pb.Description.Family]:

@@ -21,7 +21,7 @@ from holdfast_sdk.settings import offered
 from holdfast_sdk.tools import run
 from rocksdb_backups import Backups, moments_of
 from rocksdb_client import Connection, Content, Ended, text_of, word
-from rocksdb_commands import draw, families, prefix_of
+from rocksdb_commands import PROCEDURES, draw, families, prefix_of
 from rocksdb_settings import SERVER, Installation
 from rocksdb_spaces import Moments, Spaces
 
@@ -54,7 +54,7 @@ class RocksDriver(Driver):
             name="rocksdb", version=self.installation.version, missing_packages=self.installation.missing_packages(),
             ports=["client"], cluster_sizes=[1], operations=["get", "put", "delete", "range"], transactions=True,
             isolation=[Description.Isolation(levels=["strict-serializable"])], native=True, content=True, records=True,
-            snapshot=Description.Snapshots(of="node"), restore_offline=True, procedures=list(rocksdb_script.PROCEDURES),
+            snapshot=Description.Snapshots(of="node"), restore_offline=True, procedures=list(PROCEDURES),
             limits=[Description.Limit("spare-backup", [Description.Needs(tuning={"backup": "engine|engine-without-wal"})])],
             power_loss=[Description.PowerLoss("always", link="https://github.com/facebook/rocksdb/wiki/WAL-Performance")],
             files=[Description.Files(kind, pattern) for kind, pattern in FILES.items()], tuning=offered(flags),
@@ -89,14 +89,15 @@ class RocksDriver(Driver):
                 self.unchecked_restore = None
 
     def maintain(self, call: pb.Maintain, deadline: float) -> None:
-        commands = [line[len("ask "):] for line in rocksdb_script.PROCEDURES[call.kind] if line.startswith("ask ")]
-        waits = self.backups.turn if call.kind in ("reopen", "spare-backup") else contextlib.nullcontext()
-        with waits, Connection(self.place, deadline) as server:
-            with contextlib.suppress(*[Ended] * (call.kind == "reopen")):
-                for command in commands:
-                    server.ask(command)
-        if call.kind == "reopen":
-            eventually(lambda: self.setup(pb.Setup(), deadline), deadline)
+        with contextlib.ExitStack() as stack:
+            if call.kind in ("reopen", "spare-backup"):  # They would wait for a backup, and make it time out.
+                stack.enter_context(self.backups.turn)
+            if call.kind == "reopen":
+                stack.enter_context(contextlib.suppress(Ended))
+            server = stack.enter_context(Connection(self.place, deadline))
+            for command in PROCEDURES[call.kind]:
+                server.ask(command)
+        eventually(lambda: self.setup(pb.Setup(), deadline), deadline)
         notes().procedure(call.kind, 1)
 
     # --- Rows and lists.

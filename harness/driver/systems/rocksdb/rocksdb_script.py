@@ -10,6 +10,7 @@ from pathlib import Path
 
 from holdfast_sdk import Refused, require
 from holdfast_sdk import messages as pb
+from rocksdb_commands import PROCEDURES
 from rocksdb_settings import SOURCES, Installation
 
 CLIENT = r"""# Sends one command to the server, and prints its reply.
@@ -51,8 +52,6 @@ content() {
   restored=
   cat "$dir/now"
 }"""
-PROCEDURES = {"reopen": ["ask reopen", "await ask life"], "flush": ["ask flush-all"], "spare-backup": ["ask spare-backup"],
-              "compact": [f"ask compact {family} % %FF" for family in ("default", "left", "right")]}
 
 
 def program_lines(installation: Installation) -> str:
@@ -85,5 +84,5 @@ def lines_for(installation: Installation, servers: pb.Node, call: pb.Script) -> 
         name = Path(request.restore.path).name
         return pb.ScriptLines([f"restored={name.partition('-')[2]}", f'{program} --restore-from="$dir/{name}"'])
     if request.maintain and request.maintain.kind in PROCEDURES:
-        return pb.ScriptLines([f"{line} >/dev/null" for line in PROCEDURES[request.maintain.kind]])
+        return pb.ScriptLines([*(f"ask {command}" for command in PROCEDURES[request.maintain.kind]), "await ask life"])
     raise Refused("there is no command for it")

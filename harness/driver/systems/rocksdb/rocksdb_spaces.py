@@ -12,7 +12,7 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from holdfast_sdk import Refused
 from holdfast_sdk.content import differences
@@ -27,7 +27,7 @@ LINES_SHOWN = 6
 
 @dataclass
 class Space:
-    content: Content | None = field(default_factory=dict)  # None: unknown
+    content: Content | None  # None: unknown
     life: str = ""  # of the server in whose memory a part of the content is; empty if all is durable
     running: str = ""  # the command that is on its way
 
@@ -74,7 +74,7 @@ class Spaces:
         with self._lock:
             if prefix not in self._spaces and self._is_saving:
                 self._moments[prefix] = [("", {})]
-            return self._spaces.setdefault(prefix, Space())
+            return self._spaces.setdefault(prefix, Space({}))
 
     def prefixes(self) -> list[str]:
         return list(self._spaces)
