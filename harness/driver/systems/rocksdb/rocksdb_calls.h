@@ -113,7 +113,10 @@ class Calls {
     options.disableWAL = !db_.has_wal();
     options.sync = is_durable && db_.has_wal();
     Check(db_->Write(options, &batch));
-    if (is_durable && !db_.has_wal()) db_.Persist();
+    if (!is_durable || db_.has_wal()) return;
+    // The write has taken effect, so this may not end as a refusal.
+    const rocksdb::Status flushed = StatusOf([this] { db_.Persist(); });
+    if (!flushed.ok()) Check(rocksdb::Status(flushed, rocksdb::Status::kFatalError));
   }
 
   // transaction PREFIX CHANGES prints the keys with the prefix and their values, and then writes durably.

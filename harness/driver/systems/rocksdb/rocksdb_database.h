@@ -17,6 +17,7 @@
 #include <filesystem>
 #include <memory>
 #include <mutex>
+#include <shared_mutex>
 
 #include "rocksdb_stepper.h"
 #include "rocksdb_words.h"
@@ -85,6 +86,7 @@ class Database {
   }
 
   void Drop(const std::string& name) {
+    const std::unique_lock dropping(drop_mutex_);
     const Family family = Get(name);
     Check(db_->DropColumnFamily(family.get()));
     const std::lock_guard lock(mutex_);
@@ -117,6 +119,7 @@ class Database {
 
   // Without a WAL, only a flush of all families at once keeps batches whole.
   void FlushAll(const rocksdb::FlushOptions& options = {}) const {
+    const std::shared_lock lock(drop_mutex_);
     const std::map<std::string, Family> all = families();
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     handles.reserve(all.size());
@@ -151,6 +154,7 @@ class Database {
   rocksdb::Options options_;
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::TransactionDB* transactions_ = nullptr;  // the same object
+  mutable std::shared_mutex drop_mutex_;            // A flush of several families fails if one of them is dropped.
   mutable std::mutex mutex_;
   std::map<std::string, Family> families_;  // They end before the database.
 };

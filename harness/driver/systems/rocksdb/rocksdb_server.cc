@@ -41,19 +41,6 @@ char** arguments_of_process = nullptr;
   End("the program can't be started again");
 }
 
-rocksdb::Status StatusOf(const std::function<void()>& work) {
-  try {
-    work();
-    return rocksdb::Status::OK();
-  } catch (const Failure& failure) {
-    return failure.status;
-  } catch (const std::filesystem::filesystem_error& error) {
-    return rocksdb::Status::IOError(error.what());
-  } catch (const std::logic_error& error) {
-    return rocksdb::Status::InvalidArgument("a number is wrong", error.what());
-  }
-}
-
 // A file that is missing is no passing error of the disk.
 bool IsOfDisk(const rocksdb::Status& status) {
   return status.IsIOError() && status.ToString().find("No such file") == std::string::npos;

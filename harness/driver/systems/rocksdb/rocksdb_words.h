@@ -10,6 +10,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <filesystem>
+#include <functional>
 #include <map>
 #include <sstream>
 #include <string>
@@ -29,6 +31,19 @@ inline void Check(const rocksdb::Status& status) {
 }
 
 [[noreturn]] inline void Refuse(const std::string& reason) { throw Failure{rocksdb::Status::InvalidArgument(reason)}; }
+
+inline rocksdb::Status StatusOf(const std::function<void()>& work) {
+  try {
+    work();
+    return rocksdb::Status::OK();
+  } catch (const Failure& failure) {
+    return failure.status;
+  } catch (const std::filesystem::filesystem_error& error) {
+    return rocksdb::Status::IOError(error.what());
+  } catch (const std::logic_error& error) {
+    return rocksdb::Status::InvalidArgument("a number is wrong", error.what());
+  }
+}
 
 inline std::string Escaped(const std::string& bytes) {
   constexpr char kDigits[] = "0123456789ABCDEF";
