@@ -11,6 +11,7 @@ import json
 import os
 import random
 import re
+import threading
 import time
 from pathlib import Path
 
@@ -23,7 +24,8 @@ from mariadb_physical import STOPS_MAX, tool_of
 from mariadb_servers import DATABASE
 
 CHAIN_MAX = 4
-COMMANDS_BETWEEN_BACKUPS = (3, 10, 30, 100)  # An increment with few changes shows other defects than one with many.
+# A restore takes much longer than a command, so each backup gets some commands to hold. Few show other defects than many do.
+COMMANDS_BEFORE_BACKUP = (3, 10, 30, 100)
 
 
 class Snapshot:
@@ -66,10 +68,11 @@ def load(cluster: Cluster, file: str, deadline: float) -> None:
 class Backups:
     """The backups of one cluster. REQUIRES: Cluster.operation()."""
 
-    def __init__(self, cluster: Cluster, namespaces: Namespaces) -> None:
+    def __init__(self, cluster: Cluster, namespaces: Namespaces, has_commands: threading.Event) -> None:
         self.tool = tool_of(cluster)
         self._cluster = cluster
         self._namespaces = namespaces
+        self._has_commands = has_commands
         self._chains: dict[int, list[str]] = {}  # by node
         self._last_duration_s = 1.0
 
@@ -77,6 +80,7 @@ class Backups:
         """The manual allows no DDL during a dump, and promises no common moment for the tables of other engines than InnoDB."""
         cluster, lock = self._cluster, self._cluster.tuning["dump_lock"]
         program, *options = cluster.servers.product.dump
+        self._await_commands()
         with cluster.gate.closed(deadline):
             notes().mark("backup_begins")
             content = self._namespaces.read(0)
@@ -93,10 +97,11 @@ class Backups:
         cluster, n = self._cluster, self._cluster.primary
         life, replays = cluster.servers.life(n), cluster.tuning["restore_to"] == "binlog"
         lacks_basis = cluster.tuning["backup"] == "incremental" and not 0 < len(self._chains.get(n, [])) < CHAIN_MAX
+        self._await_commands()
         for _ in range(lacks_basis + replays):
             self.extend(n, deadline)
             notes().procedure("backup", 1)
-            cluster.gate.let_pass(random.choice(COMMANDS_BETWEEN_BACKUPS))
+            self._await_commands()
         with contextlib.ExitStack() as stack:
             if replays or cluster.tuning["during_backup"] == "idle":
                 stack.enter_context(cluster.gate.closed(deadline))
@@ -135,6 +140,10 @@ class Backups:
     def forget(self, n: int) -> None:
         """The node has new files, on which its earlier backups can't be continued."""
         self._chains.pop(n, None)
+
+    def _await_commands(self) -> None:
+        if self._has_commands.is_set():
+            self._cluster.gate.let_pass(random.choice(COMMANDS_BEFORE_BACKUP))
 
     def _save_binlog(self, backup: str, file: str, deadline: float) -> None:
         """Writes the statements from the position that the backup names up to now."""

@@ -20,6 +20,7 @@ from mariadb_servers import DATABASE, Servers
 
 Connection = Any
 CONNECT_S = 5
+PASSING_S_MAX = 3
 SILENCE_S_MAX = 60
 # The server shuts down, or the statement or its connection was killed.
 INTERRUPTIONS = (1053, 1317, 1927)
@@ -92,10 +93,12 @@ class Gate:
         return self._admitted > 0
 
     def let_pass(self, commands: int) -> None:
-        """Waits for so many more commands, but at most two seconds, and not at all if there has never been one."""
+        """Waits for so many more commands, unless they take seconds or have stopped to come."""
+        deadline = time.time() + PASSING_S_MAX
         with self._changed:
-            if before := self._admitted:
-                self._changed.wait_for(lambda: self._admitted >= before + commands, 2)
+            goal = self._admitted + commands
+            while self._admitted < goal and time.time() < deadline and self._changed.wait(PASSING_S_MAX / 3):
+                pass
 
 
 class Cluster:

@@ -9,6 +9,7 @@ import contextlib
 import importlib.util
 import os
 import shutil
+import threading
 import time
 
 from holdfast_sdk import Driver, Refused, require, tools
@@ -49,6 +50,7 @@ class MariadbDriver(Driver):
     def __init__(self, product: Product) -> None:
         super().__init__()
         self.product = product
+        self._has_commands = threading.Event()  # The plan sends native commands.
         self._is_restored = False
         self._given_up: set[int] = set()  # the namespaces that the restored snapshot has not compared
         self.sample: Sample | None = None
@@ -87,7 +89,7 @@ class MariadbDriver(Driver):
         self.cluster = Cluster(Servers(self.product, call))
         self.clients = Clients(self.cluster)
         self.namespaces = Namespaces(self.cluster, self._given_up)
-        self.backups = Backups(self.cluster, self.namespaces)
+        self.backups = Backups(self.cluster, self.namespaces, self._has_commands)
         self.replicas = Replicas(self.cluster, self.namespaces, self.backups)
         if self.sample is None and self.cluster.servers.covers != "covers_missing":
             self.sample = Sample(self.cluster.servers.covers)
@@ -129,6 +131,7 @@ class MariadbDriver(Driver):
     def native(self, call: pb.Native, deadline: float) -> pb.NativeDone:
         if self.sample:
             return pb.NativeDone(self.sample.change(self.cluster, call.seed))
+        self._has_commands.set()
         with self.namespaces.command(call.space, deadline) as connection:
             command = Command(self.cluster, call, connection, deadline)
             try:
