@@ -15,14 +15,15 @@ from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, holds
 from mariadb_cluster import Cluster, Connection, Rejected, query, value
 from mariadb_servers import DATABASE
+from mariadb_survey import prepared
 
 KV, LISTS = f"{DATABASE}.kv", f"{DATABASE}.lists"
 TABLES = [f"CREATE DATABASE IF NOT EXISTS {DATABASE}",
           f"CREATE TABLE IF NOT EXISTS {KV} (k varbinary(760) PRIMARY KEY, v longblob)",
-          f"CREATE TABLE IF NOT EXISTS {LISTS} (k varchar(60) COLLATE ascii_bin PRIMARY KEY, numbers mediumtext)",
+          f"CREATE TABLE IF NOT EXISTS {LISTS} (k varchar(60) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, numbers mediumtext)",
           f"CREATE TABLE IF NOT EXISTS {DATABASE}.padding (id int AUTO_INCREMENT PRIMARY KEY, bytes longtext)",
           f"CREATE TABLE IF NOT EXISTS {DATABASE}.marks (id int PRIMARY KEY, n bigint)"]
-APPEND = f"INSERT INTO {LISTS} VALUES (%s, %s) ON DUPLICATE KEY UPDATE numbers = CONCAT(numbers, ' ', VALUE(numbers))"
+APPEND = f"INSERT INTO {LISTS} VALUES (%s, %s) ON DUPLICATE KEY UPDATE numbers = CONCAT(numbers, ' ', VALUES(numbers))"
 XA_PREFIX = "lists-"
 
 
@@ -33,7 +34,7 @@ def _literal(text: str) -> str:
 def _carry_out(connection: Connection, op: pb.Op) -> pb.Invoked.Result:
     key = _literal(op.key)
     if op.op == "put":
-        query(connection, f"INSERT INTO {KV} VALUES ({key}, {_literal(op.value)}) ON DUPLICATE KEY UPDATE v = VALUE(v)")
+        query(connection, f"INSERT INTO {KV} VALUES ({key}, {_literal(op.value)}) ON DUPLICATE KEY UPDATE v = VALUES(v)")
         return pb.Invoked.Result()
     where = f"k = {key}"
     if op.op.endswith("range"):
@@ -46,10 +47,11 @@ def _carry_out(connection: Connection, op: pb.Op) -> pb.Invoked.Result:
 
 
 @contextlib.contextmanager
-def transaction(cluster: Cluster, isolation: str = "serializable", xid: str = "") -> Iterator[Connection]:
-    """Commits at the end of the block. With `xid`, it commits in two phases."""
+def transaction(cluster: Cluster, isolation: str = "serializable", xid: str = "", patience_s: int = 50) -> Iterator[Connection]:
+    """Commits at the end of the block. With `xid`, it commits in two phases. A lock is awaited for `patience_s`."""
     with cluster.session() as connection:
         try:
+            query(connection, f"SET innodb_lock_wait_timeout = {patience_s}")
             query(connection, f"SET TRANSACTION ISOLATION LEVEL {isolation}")
             query(connection, f"XA START '{xid}'" if xid else "BEGIN")
             yield connection
@@ -82,14 +84,13 @@ class Clients:
         xid = XA_PREFIX + uuid.uuid4().hex if self._cluster.tuning["commit"] == "xa" else ""
         lists = []
         try:
-            with transaction(self._cluster, self._cluster.tuning["isolation"], xid) as connection:
-                # A client that gives up soon goes on to other lists.
-                impatiently = "SET STATEMENT innodb_lock_wait_timeout = 1 FOR "
+            # A client that gives up soon goes on to other lists.
+            with transaction(self._cluster, self._cluster.tuning["isolation"], xid, patience_s=1) as connection:
                 for step in call.steps:
                     if step.append:
-                        query(connection, impatiently + APPEND, [step.key, str(step.append)])
+                        query(connection, APPEND, [step.key, str(step.append)])
                     else:
-                        lists.append(value(connection, f"{impatiently}SELECT numbers FROM {LISTS} WHERE k = %s", [step.key]) or "")
+                        lists.append(value(connection, f"SELECT numbers FROM {LISTS} WHERE k = %s", [step.key]) or "")
                     if step is call.steps[0]:
                         if call.padding_bytes:
                             query(connection, f"INSERT INTO {DATABASE}.padding (bytes) VALUES (REPEAT('p', {call.padding_bytes}))")
@@ -105,10 +106,10 @@ class Clients:
         if self._cluster.tuning["commit"] != "xa":
             return
         with self._cluster.session() as connection:
-            for *_, xid in query(connection, "XA RECOVER"):
-                if xid.startswith(XA_PREFIX.encode()):
+            for xid in prepared(connection):
+                if xid.startswith(XA_PREFIX):
                     with contextlib.suppress(Rejected):  # The server refuses while the transaction's own session lives.
-                        query(connection, "XA ROLLBACK %s", [xid.decode()])
+                        query(connection, "XA ROLLBACK %s", [xid])
 
     def lists(self) -> pb.Rows:
         self.roll_back_orphans()

@@ -15,7 +15,7 @@ import mariadb_survey as survey
 from holdfast_sdk import Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows
-from mariadb_cluster import Cluster, Connection, Rejected, query
+from mariadb_cluster import Cluster, Connection, Rejected, query, value
 from mariadb_servers import DATABASE
 
 LOCK_ERRORS = (1205, 1213)
@@ -68,9 +68,9 @@ class Namespaces:
                         if error.code in LOCK_ERRORS:
                             raise
                         contradictions.append(f'the table "{database}.{name}" is listed, but can\'t be read: error {error.code}\n{error}')
-            for *_, xid in query(connection, "XA RECOVER"):
-                if self._is_wanted(xid.decode(), space):
-                    things[f"prepared transaction: {xid.decode()}"] = ""
+            for xid in survey.prepared(connection):
+                if self._is_wanted(xid, space):
+                    things[f"prepared transaction: {xid}"] = ""
         if n in (0, self._cluster.primary):
             for closed in [space] if space else list(self._open):
                 self._open.pop(closed, None)
@@ -87,6 +87,7 @@ def _read_table(connection: Connection, database: str, name: str, is_sequence: b
     contradictions = []
     if is_sequence:
         things[f"sequence: {table.name}"] = survey.sequence(connection, database, name)[1].value
+        things[f"position: {table.name}"] = value(connection, f"SELECT next_not_cached_value FROM {table.sql}")
     else:
         for part in table.parts()[1:]:
             things[f"{part.kind}: {table.name} {part.name}".strip()] = part.value

@@ -16,7 +16,7 @@ import time
 
 from holdfast_sdk import Refused, Uncertain, require
 from holdfast_sdk.polling import eventually
-from mariadb_backups import Backups, binlog_position, copy_back, prepare
+from mariadb_backups import Backups
 from mariadb_cluster import Cluster, Connection, Rejected, query, value
 from mariadb_content import Namespaces
 from mariadb_servers import give_to_server
@@ -27,9 +27,9 @@ REBUILD_S_MAX = 120
 
 
 def _status(replica: Connection) -> dict[str, str]:
-    """Returns the columns of SHOW SLAVE STATUS that matter here, or nothing if the node follows no other."""
+    """Returns the columns of SHOW REPLICA STATUS that matter here, or nothing if the node follows no other."""
     positions = {"source": 1, "port": 3, "receives": 10, "applies": 11, "error": 36, "reason": 37}
-    return {name: row[position] for row in query(replica, "SHOW SLAVE STATUS") for name, position in positions.items()}
+    return {name: row[position] for row in query(replica, "SHOW REPLICA STATUS") for name, position in positions.items()}
 
 
 class Replicas:
@@ -57,7 +57,7 @@ class Replicas:
 
         for n in set(nodes) - {self._cluster.primary}:
             with self._cluster.session() as connection:
-                position = value(connection, "SELECT @@gtid_binlog_pos")
+                position = value(connection, self._servers.product.logged)
             eventually(attempt, deadline)
 
     def restart(self, n: int, deadline: float) -> None:
@@ -76,13 +76,12 @@ class Replicas:
         deadline = time.time() + REBUILD_S_MAX
         require(n != self._cluster.primary, "the node is the primary")
         self._await_order(n, deadline)
-        backup = self._backups.take(self._cluster.primary, [], deadline)
-        position = binlog_position(backup)[2]
+        tool = self._backups.tool
+        backup = tool.take(self._cluster.primary, [], True, deadline)
+        position = tool.position(backup)[2]
         draft = tempfile.mkdtemp(dir=self._servers.store)
-        prepare([backup], draft + "/prepared", deadline)
-        copy_back(draft + "/prepared", draft + "/data", deadline)
-        for folder in (backup, draft + "/prepared"):
-            shutil.rmtree(folder)
+        tool.restore([backup], draft + "/data", deadline)
+        shutil.rmtree(backup)
         require(not self._cluster.is_retired, "the cluster was restored meanwhile")
         os.rename(give_to_server(draft), self._servers.order(n))
         self._positions[n] = position
@@ -105,7 +104,7 @@ class Replicas:
                 for n in replicas:
                     eventually(lambda: self._await(n, position), time.time() + LAG_S_MAX)
                 with cluster.open(heir) as connection:
-                    for statement in ("STOP SLAVE", "RESET SLAVE ALL", "FLUSH LOCAL TABLES"):
+                    for statement in ("STOP REPLICA", "RESET REPLICA ALL", "FLUSH LOCAL TABLES"):
                         query(connection, statement)
                 require(self._lives[heir] == self._servers.life(heir), "the replica has crashed meanwhile")
             except BaseException:
@@ -119,7 +118,7 @@ class Replicas:
         """Ends the sessions of clients, so that no delayed commit arrives later, and returns the last GTID."""
         def end_sessions() -> None:
             sessions = query(connection, "SELECT id FROM information_schema.processlist "
-                                         "WHERE user = 'root' AND command != 'Binlog Dump' AND id != CONNECTION_ID()")
+                                         "WHERE user = 'root' AND command NOT LIKE 'Binlog Dump%' AND id != CONNECTION_ID()")
             for (session,) in sessions:
                 with contextlib.suppress(Rejected):
                     query(connection, f"KILL {session}")
@@ -127,11 +126,11 @@ class Replicas:
 
         with self._cluster.open(old) as connection:
             eventually(end_sessions, time.time() + LAG_S_MAX)
-            return str(value(connection, "SELECT @@gtid_binlog_pos"))
+            return str(value(connection, self._servers.product.logged))
 
     def _await(self, n: int, position: str) -> None:
         with self._cluster.open(n) as replica:
-            require(value(replica, "SELECT MASTER_GTID_WAIT(%s, 0.5)", [position]) == "0",
+            require(value(replica, self._servers.product.awaits, [position]) == "0",
                     f"node {n} has not applied {position}: {_status(replica)}")
 
     def _mend(self, n: int, deadline: float) -> None:
@@ -154,17 +153,18 @@ class Replicas:
         primary = self._servers.places[self._cluster.primary]
         with self._cluster.open(n) as node:
             life = self._servers.life(n)
-            query(node, "STOP SLAVE")
-            if n in self._positions:
+            query(node, "STOP REPLICA")
+            if n in self._positions and self._servers.product.is_mysql:
+                query(node, "RESET REPLICA ALL")
+            elif n in self._positions:
                 query(node, "RESET MASTER")
                 query(node, "SET GLOBAL gtid_slave_pos = %s", [self._positions[n]])
             if n != self._cluster.primary:
-                query(node, f"CHANGE MASTER TO MASTER_HOST = '{primary.host}', MASTER_PORT = {primary.ports['sql']}, MASTER_USER = 'root', "
-                            "MASTER_SSL = 0, MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos, MASTER_DEMOTE_TO_SLAVE = 1")
+                query(node, self._servers.product.follows.format(host=primary.host, port=primary.ports["sql"]))
             if self._positions.pop(n, None) is not None or not self._cluster.gate.was_used:
                 self._lives[n] = life
             if n != self._cluster.primary:
-                query(node, "START SLAVE")
+                query(node, "START REPLICA")
 
     def _await_order(self, n: int, deadline: float) -> None:
         """Shuts the server down until it has started without an order."""

@@ -16,6 +16,7 @@ from holdfast_sdk.sample import covered
 from mariadb_backups import load
 from mariadb_clients import TABLES, transaction
 from mariadb_cluster import Cluster, Connection, Rejected, query, value
+from mariadb_products import Product
 from mariadb_servers import DATABASE
 
 Kind = pb.Description.ObjectKind
@@ -47,8 +48,7 @@ CREATE TABLE invoices (id int AUTO_INCREMENT PRIMARY KEY, state enum('new', 'pai
   gross int AS (net * 2) STORED, CONSTRAINT positive CHECK (net >= 0)) COMMENT 'Amounts are in cents.'
 CREATE TABLE visits (day date, page varchar(20)) PARTITION BY RANGE (YEAR(day))
   (PARTITION earlier VALUES LESS THAN (2020), PARTITION later VALUES LESS THAN MAXVALUE)
-CREATE TABLE countries (code char(2) PRIMARY KEY, name varchar(40)) ENGINE=Aria
-CREATE SEQUENCE tickets START WITH 700
+CREATE TABLE countries (code char(2) PRIMARY KEY, name varchar(40))
 CREATE DEFINER = shop_owner@localhost VIEW open_invoices AS SELECT id, net FROM invoices WHERE state = 'new'
 CREATE FUNCTION rate() RETURNS int DETERMINISTIC RETURN 19
 CREATE DEFINER = shop_owner@localhost PROCEDURE pay(n int) BEGIN UPDATE invoices SET state = 'paid' WHERE id = n; SELECT n; END
@@ -68,13 +68,19 @@ INSERT INTO sample_values (id, words) VALUES (1, NULL), (2, ''), (3, 'Grüße, �
   (5, 'two\r\nlines\n-- and a comment\n'), (6, 'DEFINER=`root`@`localhost` ENGINE=MyISAM; DROP DATABASE x; ERROR'), (7, ' blanks '),
   (8, REPEAT('A value of three megabytes. ', 110000))
 INSERT INTO sample_values (id, bytes) VALUES (10, x'00ff000d0a1a00'), (11, ''), (12, REPEAT(UNHEX(SHA2('bytes', 512)), 1000))
-INSERT INTO sample_values (id, number, exact, moment, day) VALUES (20, 1e308, 1e-30, '2038-01-18 03:14:07.999999', '0000-00-00'),
+INSERT INTO sample_values (id, number, exact, moment, day) VALUES (20, 1e308, 1e-30, '2038-01-18 03:14:07.999999', '1000-01-01'),
   (21, 0.1e0 + 0.2e0, 12345678901234567890.1, '2021-10-31 01:30', '9999-12-31 23:59:59.999999')
 INSERT INTO sample_values (id, document, flags, place, western) VALUES (30, '{"a": [1.10, null], "ü": {}}', 257, POINT(1, 2), 'café')
 INSERT INTO `Audit Log` (id, `What Happened`) SELECT seq, 'nothing' FROM seq_0_to_9
 INSERT INTO invoices (net) SELECT seq FROM seq_1_to_30
 INSERT INTO visits VALUES ('2019-05-01', '/'), ('2024-02-29', '/cart'), ('2024-02-29', '/cart'), (NULL, NULL)
 INSERT INTO countries VALUES ('fi', 'Suomi'), ('at', 'Österreich')
+"""
+# MySQL's CLONE copies only InnoDB's tables.
+OF_MARIADB = """
+ALTER TABLE countries ENGINE=Aria
+UPDATE sample_values SET day = '0000-00-00' WHERE id = 20
+CREATE SEQUENCE tickets START WITH 700
 DO NEXTVAL(tickets)
 """
 SERVER = """
@@ -97,17 +103,21 @@ OF_ROWS = [
     "INSERT INTO invoices (net) SELECT <1000> FROM seq_1_to_<1..9>",
     "UPDATE invoices SET state = '<paid|zurück>', net = <1000> WHERE id % 7 = <7>",
     "DELETE FROM invoices WHERE id % 11 = <11>",
-    "UPDATE sample_values SET words = MD5('<1000>') WHERE id = <10..12>",
+    "UPDATE sample_values SET words = SHA2(<1000>, 224) WHERE id = <10..12>",
     "REPLACE INTO countries VALUES ('x<9>', 'country <1000>')",
     "OPTIMIZE TABLE <sample_orders|sample_customers|invoices>",
 ]
 OF_DATABASE = [
-    *["CREATE TABLE <t> AS SELECT seq AS id, MD5(seq) AS label FROM seq_1_to_<1..20>"] * 3,
+    *["CREATE TABLE <t> AS SELECT seq AS id, SHA2(seq, 224) AS label FROM seq_1_to_<1..20>"] * 3,
     "DROP TABLE <t>", "TRUNCATE <t>", "RENAME TABLE <t> TO sample_added_<3>", "ALTER TABLE <t> ADD INDEX (<id|label>)",
-    "ALTER TABLE <t> <ADD extra int DEFAULT <9>|DROP extra|MODIFY id int>", "DO SETVAL(tickets, <1..99>000)",
-    "CREATE OR REPLACE FUNCTION rate() RETURNS int DETERMINISTIC RETURN <1000>",
+    "ALTER TABLE <t> <ADD extra int DEFAULT <9>|DROP extra|MODIFY id int>", "ALTER FUNCTION rate COMMENT 'Rate <1000>'",
 ]
+OF_SEQUENCES = ["DO SETVAL(tickets, <1..99>000)"]
 OF_SERVER = ["<CREATE|DROP> USER clerk_<3>", "ALTER USER shop_app@'%' IDENTIFIED BY 'p<1000>'"]
+
+
+def kinds(product: Product) -> list[pb.Description.ObjectKind]:
+    return [kind for kind in KINDS if not product.is_mysql or kind.name not in ("sequence", "range", "history row")]
 
 
 def _statements(text: str) -> list[str]:
@@ -123,9 +133,11 @@ class Sample:
         self._provided: str | None = None  # statements
 
     def populate(self, cluster: Cluster) -> None:
+        product = cluster.servers.product
+        text = SCHEMA + ROWS[1:] + OF_MARIADB[1:] * (not product.is_mysql) + SERVER[1:] * (self._covers == "server")
         with cluster.open(cluster.primary) as connection:
-            for statement in [*TABLES, f"USE {DATABASE}", *_statements(SCHEMA + ROWS[1:] + SERVER[1:] * (self._covers == "server"))]:
-                query(connection, statement)
+            for statement in [*TABLES, f"USE {DATABASE}", *_statements(text)]:
+                query(connection, product.spell(statement))
 
     def commit(self, cluster: Cluster, number: int) -> pb.Objects:
         objects = []
@@ -139,8 +151,10 @@ class Sample:
 
     def change(self, cluster: Cluster, seed: int) -> str:
         choices = random.Random(seed)
-        templates = OF_ROWS + OF_DATABASE * (self._covers != "rows") + OF_SERVER * (self._covers == "server")
-        command = GRAMMAR.expand(choices.choice(templates), choices)
+        product = cluster.servers.product
+        of_database = OF_DATABASE + OF_SEQUENCES * (not product.is_mysql)
+        templates = OF_ROWS + of_database * (self._covers != "rows") + OF_SERVER * (self._covers == "server")
+        command = product.spell(GRAMMAR.expand(choices.choice(templates), choices))
         with cluster.open(cluster.primary) as connection:
             query(connection, f"USE {DATABASE}")
             query(connection, command)
@@ -193,6 +207,7 @@ class Sample:
         statements = [f"CREATE {one.value} {one.name};" for one in survey.accounts(connection) if one.kind == "account"]
         statements.append(f"CREATE DATABASE {DATABASE}; USE {DATABASE};")
         if self._covers == "rows":
-            statements.append(tools.run(["mariadb-dump", *cluster.servers.login(cluster.primary), "--no-data", "--routines", "--events",
-                                         DATABASE], deadline))
+            program, *options = cluster.servers.product.dump
+            options = [option for option in options if option != "--dump-history"]
+            statements.append(tools.run([program, *cluster.servers.login(cluster.primary), *options, "--no-data", DATABASE], deadline))
         return "\n".join(statements)

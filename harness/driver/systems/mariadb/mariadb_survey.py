@@ -21,16 +21,32 @@ NO_DEFINITION = r" AUTO_INCREMENT=\d+| /\* `[^*]*\*/"
 BINARY_TYPE = r"\w*(blob|binary)|bit|geometry\w*|(multi)?(point|linestring|polygon)"
 # Each of these queries returns kind, name and value. The parameter is the database.
 PROGRAMS = [
-    "SELECT 'view', table_name, CONCAT_WS(' ', definer, security_type, algorithm, check_option, view_definition) "
+    "SELECT 'view', table_name, CONCAT_WS(' ', definer, security_type, {algorithm}check_option, view_definition) "
     "FROM information_schema.views WHERE table_schema = %s",
     "SELECT 'trigger', trigger_name, CONCAT_WS(' ', definer, action_timing, event_manipulation, event_object_table, action_order, "
-    "action_statement) FROM information_schema.triggers WHERE trigger_schema = %s",
-    "SELECT 'routine', CONCAT(name, ' (', LOWER(type), ')'), CONVERT(CONCAT_WS(' ', definer, security_type, is_deterministic, aggregate, "
-    "param_list, returns, comment, body) USING utf8mb4) FROM mysql.proc WHERE db = %s",
-    "SELECT 'event', name, CONVERT(CONCAT_WS(' ', definer, interval_value, interval_field, starts, execute_at, comment, "
-    "IF(status = 'ENABLED', 'enabled', 'disabled'), body) USING utf8mb4) FROM mysql.event WHERE db = %s",
+    "action_statement, sql_mode) FROM information_schema.triggers WHERE trigger_schema = %s",
+    "SELECT 'routine', CONCAT(routine_name, ' (', LOWER(routine_type), ')'), CONCAT_WS(' ', definer, security_type, is_deterministic, "
+    "(SELECT GROUP_CONCAT(CONCAT_WS(' ', parameter_mode, parameter_name, dtd_identifier, collation_name) ORDER BY ordinal_position) "
+    "FROM information_schema.parameters p WHERE specific_schema = r.routine_schema AND p.specific_name = r.specific_name "
+    "AND p.routine_type = r.routine_type), routine_comment, routine_definition, sql_mode) "
+    "FROM information_schema.routines r WHERE routine_schema = %s",
+    "SELECT 'event', event_name, CONCAT_WS(' ', definer, interval_value, interval_field, starts, execute_at, event_comment, "
+    "IF(status = 'ENABLED', 'enabled', 'disabled'), event_definition, sql_mode) FROM information_schema.events WHERE event_schema = %s",
 ]
+# These return user, host, the hash of the password, and whether it is a role. In MySQL a role is an account that is locked.
+ACCOUNTS_OF_MARIADB = ("SELECT User, Host, JSON_VALUE(Priv, '$.authentication_string'), JSON_VALUE(Priv, '$.is_role') "
+                       "FROM mysql.global_priv WHERE User NOT IN ('root', 'mariadb.sys', 'PUBLIC')")
+ACCOUNTS_OF_MYSQL = ("SELECT User, Host, HEX(authentication_string), NULLIF(account_locked, 'N') FROM mysql.user "
+                     "WHERE User != 'root' AND User NOT LIKE 'mysql.%'")
 OWN_DATABASES = ("information_schema", "performance_schema", "mysql", "sys")
+
+
+def is_mariadb(connection: Connection) -> bool:
+    return "MariaDB" in connection.get_server_info()
+
+
+def programs_queries(has_algorithm: bool) -> list[str]:
+    return [sql.format(algorithm="algorithm, " * has_algorithm) for sql in PROGRAMS]
 
 
 def quoted(name: str) -> str:
@@ -58,7 +74,12 @@ def tables(connection: Connection, database: str) -> list[tuple[str, bool]]:
 def programs(connection: Connection, database: str) -> list[Object]:
     """Returns the views, triggers, routines and events."""
     return [Object(kind, f"{shown(database)}.{name}", "", short(text))
-            for sql in PROGRAMS for kind, name, text in query(connection, sql, [database])]
+            for sql in programs_queries(is_mariadb(connection)) for kind, name, text in query(connection, sql, [database])]
+
+
+def prepared(connection: Connection) -> list[str]:
+    """Returns the names of the prepared XA transactions."""
+    return [xid if isinstance(xid, str) else xid.decode() for *_, xid in query(connection, "XA RECOVER")]
 
 
 def sequence(connection: Connection, database: str, name: str) -> list[Object]:
@@ -74,9 +95,7 @@ def sequence(connection: Connection, database: str, name: str) -> list[Object]:
 
 def accounts(connection: Connection) -> Iterator[Object]:
     """Returns users and roles with their passwords and grants, without those of a new server."""
-    for user, host, password, is_role in query(
-            connection, "SELECT User, Host, JSON_VALUE(Priv, '$.authentication_string'), JSON_VALUE(Priv, '$.is_role') "
-                        "FROM mysql.global_priv WHERE User NOT IN ('root', 'mariadb.sys', 'PUBLIC')"):
+    for user, host, password, is_role in query(connection, ACCOUNTS_OF_MARIADB if is_mariadb(connection) else ACCOUNTS_OF_MYSQL):
         name = quoted(user) if is_role else f"{quoted(user)}@{quoted(host)}"
         try:
             grants = [re.sub(r" IDENTIFIED BY PASSWORD '.*?'", "", grant) for (grant,) in query(connection, f"SHOW GRANTS FOR {name}")]
@@ -100,6 +119,7 @@ class Table:
         body, self.options = self.definition.split("\n)", 1)
         self._lines = [line.strip().removesuffix(",") for line in body.split("\n")[1:]]
         self._columns = {found[1]: found[2] for line in self._lines if (found := re.match(f"({NAME}) (.*)", line))}
+        self._collation = "utf8mb4_nopad_bin" if is_mariadb(connection) else "utf8mb4_0900_bin"
         self._key = [column for line in self._lines if line.startswith("PRIMARY KEY") for column in re.findall(NAME, line)
                      if column in self._columns]
         self.engine = "".join(re.findall(r"^ ENGINE=(\w+)", self.options))
@@ -119,8 +139,8 @@ class Table:
     def digest(self) -> str:
         """Returns a short text for all rows, with their history if the table keeps one."""
         history = " FOR SYSTEM_TIME ALL" if "SYSTEM VERSIONING" in self.options else ""
-        count, checksum = query(self._connection, f"SELECT COUNT(*), SUM(CRC32({self._text(list(self._columns))})) "
-                                                  f"FROM {self.sql}{history}")[0]
+        row = f"CONCAT({self._text(list(self._columns))}{', row_start, row_end' if history else ''})"
+        count, checksum = query(self._connection, f"SELECT COUNT(*), SUM(CRC32({row})) FROM {self.sql}{history}")[0]
         return f"{count} rows, checksum {checksum or 0}"
 
     def rows(self, connection: Connection, where: str = "TRUE") -> list[Object]:
@@ -151,9 +171,11 @@ class Table:
             text = f"QUOTE(CONVERT({column} USING utf8mb4))"
             if re.match(BINARY_TYPE, kind):
                 text = f"CONCAT('0x', HEX({column}))"
-            elif re.match(r"\w*int\b|decimal|double|float", kind):
+            elif re.match(r"\w*int\b|decimal|double", kind):
                 text = column
+            elif re.match("float|enum", kind):  # The text of a float has only six digits, and that of an enum may be empty.
+                text = f"CONCAT({column}, ' ', {column} + 0e0)"
             label = self._connection.escape(column[1:-1] + "=")
             values.append(f"CONCAT({label}, CASE WHEN {column} IS NULL THEN 'NULL' WHEN LENGTH({column}) > 70 "
-                          f"THEN CONCAT(LENGTH({column}), ' bytes, md5 ', LEFT(MD5({column}), 12)) ELSE {text} END)")
-        return f"CONCAT_WS(', ', {', '.join(values) or 'NULL'}) COLLATE utf8mb4_nopad_bin"
+                          f"THEN CONCAT(LENGTH({column}), ' bytes, sha2 ', LEFT(SHA2({column}, 224), 12)) ELSE {text} END)")
+        return f"CONCAT_WS(', ', {', '.join(values) or 'NULL'}) COLLATE {self._collation}"
