@@ -66,7 +66,9 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   std::string LogEnds() const override;
   std::string KeepEvidence(const Evidence& evidence) override;
 
-  holdfast::Network* network() override { return system_->network() == nullptr ? nullptr : this; }
+  holdfast::Network* network() override {
+    return system_->network() == nullptr || system_->description().embedded() ? nullptr : this;
+  }
   Disks* disks() override { return &system_->nodes().disks(); }
   Catalogue* catalogue() override { return HasSnapshots() ? &catalogue_ : nullptr; }
   Replicas* replicas() override { return &replicas_; }

@@ -113,7 +113,9 @@ plan::Capabilities CapabilitiesOf(const Description& description, const Machine&
   capabilities.value_bytes_max = description.value_bytes_max();
   capabilities.snapshots = SnapshotsOf(description);
   capabilities.abilities = {Ability::kPause, Ability::kMaintain, Ability::kListSnapshots, Ability::kDeleteSnapshot};
-  if (machine.has_network) capabilities.abilities.insert({Ability::kPartition, Ability::kOneWayPartition});
+  if (machine.has_network && !description.embedded()) {
+    capabilities.abilities.insert({Ability::kPartition, Ability::kOneWayPartition});
+  }
   if (machine.has_disks && !description.power_loss().empty()) {
     capabilities.abilities.insert({Ability::kPowerLoss, Ability::kDiskFault});
   }

@@ -199,7 +199,8 @@ absl::Status LiveSystem::Open() {
       SystemNodes::Create({.nodes = nodes,
                            .port_names = {description_.ports().begin(), description_.ports().end()},
                            .first_port = options_.first_port,
-                           .usual_ports = options_.backup.is_sandboxed() ? usual_ports : no_ports},
+                           .usual_ports = options_.backup.is_sandboxed() ? usual_ports : no_ports,
+                           .is_embedded = description_.embedded()},
                           guard_.get(), network_.get());
   if (!system_nodes.ok()) return system_nodes.status();
   nodes_ = *std::move(system_nodes);
@@ -212,7 +213,9 @@ absl::Status LiveSystem::MountDisks() {
       .disk_binary = options_.disk_binary.empty() ? ProgramBeside("holdfast-disk") : options_.disk_binary,
       .model = options_.disk.value_or(process::disk::Model::kExt4),
       .mark = guard_->mark(),
-      .spared = {getpid(), channel_->pid()}};
+      .spared = {getpid()}};
+  // The processes of an embedded system descend from its driver.
+  if (!description_.embedded()) disk.spared.push_back(channel_->pid());
   for (const Description::Files& files : description_.files()) {
     const std::optional<faults::PathClass> path_class = faults::PathClassFromName(files.kind());
     if (!path_class) {

@@ -6,10 +6,12 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -87,6 +89,10 @@ absl::StatusOr<std::unique_ptr<SystemNodes>> SystemNodes::Create(const Options& 
     if (mkdir(place.dir().c_str(), 0700) != 0) {
       return absl::UnavailableError(absl::StrCat(place.dir(), ": ", std::strerror(errno)));
     }
+    if (!options.is_embedded) continue;
+    absl::StatusOr<std::unique_ptr<StartGate>> gate = StartGate::Create(place.dir() + ".lock");
+    if (!gate.ok()) return gate.status();
+    node.gate = *std::move(gate);
   }
   nodes->disks_ = std::make_unique<process::ProcessDisks>(std::move(disks));
   const absl::Status ports = nodes->ReservePorts(options);
@@ -136,7 +142,11 @@ process::NodeProcess::Options SystemNodes::LaunchOf(uint32_t n, const Command& c
 }
 
 absl::Status SystemNodes::Configure(uint32_t n, const NodeCommand& command) {
-  if (command.command().words().empty()) {
+  const bool is_embedded = nodes_[n - 1].gate != nullptr;
+  if (is_embedded && (command.has_command() || command.has_ready())) {
+    return absl::InvalidArgumentError("the driver's `node` names a server, although `describe` says `embedded`");
+  }
+  if (!is_embedded && command.command().words().empty()) {
     return absl::InvalidArgumentError(absl::StrCat("the driver names no command that starts node ", n));
   }
   for (const Command& prepared : command.prepare()) {
@@ -157,6 +167,7 @@ absl::Status SystemNodes::Configure(uint32_t n, const NodeCommand& command) {
     if (!account.ok()) return account.status();
     node.launch.account = *account;
   }
+  if (is_embedded) return absl::OkStatus();
   const absl::StatusOr<std::string> program = FindProgram(command.command().words(0));
   if (!program.ok()) return program.status();
   node.launch = LaunchOf(n, command.command());
@@ -228,6 +239,11 @@ absl::Status SystemNodes::Start(uint32_t n) {
   if (status.ok() && is_first) status = disks_->Sync(n);
   if (!status.ok()) return status;
   disks_->BeginLife(n);
+  if (node.gate != nullptr) {
+    node.was_ended = false;
+    node.gate->Open();
+    return absl::OkStatus();
+  }
   std::error_code no_log;
   const auto log_begin = static_cast<int64_t>(fs::file_size(node.log_file, no_log));
   absl::StatusOr<std::unique_ptr<process::NodeProcess>> process = process::NodeProcess::Start(node.launch);
@@ -250,9 +266,15 @@ int SystemNodes::OpenSocket() const {
 
 void SystemNodes::Kill(uint32_t n) {
   Node& node = nodes_[n - 1];
-  if (node.process == nullptr) return;
+  if (!node.was_started()) return;
   node.was_ended = true;
-  node.process->Kill();
+  if (node.gate != nullptr) {
+    node.gate->Close();
+    // A process that saw another one die could act on that, as the last client does when it ends the log.
+    node.family.Signal(SIGSTOP);
+  } else {
+    node.process->Kill();
+  }
   constexpr int64_t kPatienceMs = 10'000;
   // Processes that the server had started may still hold its files and ports.
   node.family.End(kPatienceMs);
@@ -264,6 +286,7 @@ absl::Status SystemNodes::LosePower(uint32_t n, uint64_t salt) {
   Node& node = nodes_[n - 1];
   absl::Status status;
   // A server under load spends most of its time in syncs.
+  if (node.gate != nullptr) node.gate->Close();
   if (IsUp(n) && salt % 4 != 0) status = disks_->disk(n).InterruptSync([&node] { node.family.Signal(SIGKILL); });
   Kill(n);
   status.Update(disks_->disk(n).LosePower(salt));
@@ -272,8 +295,18 @@ absl::Status SystemNodes::LosePower(uint32_t n, uint64_t salt) {
 
 process::NodeProcess::End SystemNodes::Terminate(uint32_t n, int64_t patience_ms) {
   Node& node = nodes_[n - 1];
-  if (node.process == nullptr) return {};
+  if (!node.was_started()) return {};
   if (node.is_paused) Resume(n);
+  if (node.gate != nullptr) {
+    node.gate->Close();
+    node.family.Signal(SIGTERM);
+    const auto give_up = std::chrono::steady_clock::now() + std::chrono::milliseconds(patience_ms);
+    while (!node.family.Members().empty() && std::chrono::steady_clock::now() < give_up) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    }
+    Kill(n);
+    return {};
+  }
   node.was_ended = true;
   const process::NodeProcess::End end = node.process->Terminate(patience_ms);
   Kill(n);
@@ -282,8 +315,8 @@ process::NodeProcess::End SystemNodes::Terminate(uint32_t n, int64_t patience_ms
 
 void SystemNodes::Pause(uint32_t n) {
   Node& node = nodes_[n - 1];
-  if (node.process == nullptr) return;
-  node.process->Stop();
+  if (!node.was_started()) return;
+  node.gate != nullptr ? node.gate->Close() : node.process->Stop();
   node.family.Signal(SIGSTOP);
   node.is_paused = true;
 }
@@ -292,15 +325,18 @@ void SystemNodes::Resume(uint32_t n) {
   Node& node = nodes_[n - 1];
   if (!std::exchange(node.is_paused, false)) return;
   node.family.Signal(SIGCONT);
-  node.process->Continue();
+  node.gate != nullptr ? node.gate->Open() : node.process->Continue();
 }
 
 bool SystemNodes::IsUp(uint32_t n) {
   const Node& node = nodes_[n - 1];
-  return node.process != nullptr && !node.process->Poll().has_value();
+  return node.was_started() && (node.gate != nullptr || !node.process->Poll().has_value());
 }
 
-bool SystemNodes::IsReady(uint32_t n) { return IsUp(n) && nodes_[n - 1].readiness->Poll(); }
+bool SystemNodes::IsReady(uint32_t n) {
+  const Node& node = nodes_[n - 1];
+  return IsUp(n) && (node.gate != nullptr || node.readiness->Poll());
+}
 
 std::optional<process::NodeProcess::End> SystemNodes::TakeUnexpectedEnd(uint32_t n) {
   Node& node = nodes_[n - 1];

@@ -4,6 +4,9 @@
 // its own; otherwise all nodes share 127.0.0.1, with ports that are reserved for this run. Servers can't outlive this
 // process (harness/process/node_process.h), and what they leave behind is removed by the run's guard.
 //
+// A node of an embedded system (Description.embedded) has no server. It is up from Start to Kill, and its processes are
+// those that the driver starts meanwhile.
+//
 // Thread rule: one thread, which outlives the object.
 
 #ifndef HARNESS_DRIVER_HOST_SYSTEM_NODES_H_
@@ -25,6 +28,7 @@
 #include "harness/driver/host/process_family.h"
 #include "harness/driver/host/readiness.h"
 #include "harness/driver/host/run_guard.h"
+#include "harness/driver/host/start_gate.h"
 #include "harness/process/node_process.h"
 #include "harness/process/process_disks.h"
 
@@ -39,6 +43,7 @@ class SystemNodes {
     // ports for outgoing connections.
     uint16_t first_port = 22'000;
     std::map<std::string, uint32_t> usual_ports = {};  // Nodes of a private network get these, by their names.
+    bool is_embedded = false;
   };
   // Guard and network outlive the object; no network: null.
   static absl::StatusOr<std::unique_ptr<SystemNodes>> Create(const Options& options, RunGuard* guard,
@@ -94,8 +99,11 @@ class SystemNodes {
     ProcessFamily family;
     std::unique_ptr<process::NodeProcess> process;
     std::unique_ptr<Readiness> readiness;
+    std::unique_ptr<StartGate> gate;  // Only embedded systems have one. They have no process and no readiness.
     bool is_paused = false;
     bool was_ended = true;  // by this object, or its end was reported
+
+    bool was_started() const { return gate != nullptr ? !was_ended : process != nullptr; }
   };
   SystemNodes(RunGuard* guard, PrivateNetwork* network) : guard_(guard), network_(network) {}
   absl::Status ReservePorts(const Options& options);

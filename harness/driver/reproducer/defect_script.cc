@@ -30,7 +30,8 @@ class Writer {
     if (status.ok() && !defect_.is_recorded) status = AddEnd();
     if (!status.ok()) return status;
     script_.Append("\necho 'The defect did not show.'\n");
-    return WrittenScript{.text = absl::StrCat(Head(), kScriptHelpers, "\n", script_.definitions(), script_.text()),
+    return WrittenScript{.text = absl::StrCat(Head(), kScriptHelpers, is_embedded_ ? kScriptEmbedded : kScriptServers,
+                                              kScriptAwait, "\n", script_.definitions(), script_.text()),
                          .steps = script_.text(),
                          .holds = acts_.holds()};
   }
@@ -39,8 +40,8 @@ class Writer {
   std::string Head() const {
     return absl::StrCat(
         "#!/usr/bin/env bash\n# ", VersionsOf(script_.system().description()), ": ",
-        absl::StrReplaceAll(defect_.headline, {{"\n", " "}}),
-        "\n#\n# The steps follow the functions. The servers listen on 127.0.0.1, and end with the script.\n",
+        absl::StrReplaceAll(defect_.headline, {{"\n", " "}}), "\n#\n# The steps follow the functions. ",
+        is_embedded_ ? "All processes" : "The servers listen on 127.0.0.1, and", " end with the script.\n",
         "# Exit status: 1 if the defect shows, 0 if it does not, 125 if the script can't run here.\n",
         defect_.matters
             ? "# With --control the script leaves out the step that matters, and the defect does not show.\n"
@@ -133,6 +134,7 @@ class Writer {
     clients_.WaitForLoad();
     nodes_.EndFaults();
     for (const Place& place : nodes_.places()) {
+      if (is_embedded_) break;
       const uint32_t n = place.n();
       script_.Line(absl::StrCat("kill -0 \"${server[", n, "]}\" 2>/dev/null || defect 'The server of node ", n,
                                 " has ended by itself.'"));
@@ -150,6 +152,7 @@ class Writer {
 
   const DefectScript& defect_;
   ScriptText script_;
+  const bool is_embedded_ = script_.system().description().embedded();
   ScriptNodes nodes_{&script_};
   ScriptReaders readers_{&script_, &nodes_};
   ScriptClients clients_{&script_, &nodes_};

@@ -19,7 +19,9 @@ end() {
 } 2>/dev/null
 trap end EXIT
 
-start() {
+)sh";
+
+inline constexpr char kScriptServers[] = R"sh(start() {
   [ -z "${server[$1]-}" ] || return 0
   mkdir -p "$dir/n$1"
   "server_$1" >>"$dir/n$1.log" 2>&1 &
@@ -31,7 +33,31 @@ stop() {
   wait "${server[$1]}"
   unset "server[$1]"
 } 2>/dev/null
-# Waits until a command succeeds, for a minute.
+)sh";
+
+// These take the place of kScriptServers and kScriptServes if the system is embedded.
+inline constexpr char kScriptEmbedded[] =
+    R"sh(# There is no server. A node has the processes that `spawn` has started since its start, and `stop` kills them.
+start() {
+  [ -z "${server[$1]-}" ] || return 0
+  mkdir -p "$dir/n$1"
+  server[$1]=' '
+  "server_$1"
+}
+spawn() {
+  "${@:2}" >>"$dir/n$1.log" 2>&1 &
+  server[$1]+=" $!"
+}
+stop() {
+  local group
+  for group in ${server[$1]-}; do kill -STOP -- "-$group"; done
+  for group in ${server[$1]-}; do kill -KILL -- "-$group" && wait -f "$group"; done
+  unset "server[$1]"
+} 2>/dev/null
+serves() { "ready_$1"; }
+)sh";
+
+inline constexpr char kScriptAwait[] = R"sh(# Waits until a command succeeds, for a minute.
 await() {
   local end=$((SECONDS + 60))
   until "$@" >/dev/null 2>&1; do

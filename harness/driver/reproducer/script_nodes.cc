@@ -36,7 +36,10 @@ absl::Status ScriptNodes::DefineServer(uint32_t n, bool restored) {
   request.mutable_node()->set_restored(restored);
   for (const Place& place : places_) *request.mutable_node()->add_cluster() = place;
   request.mutable_node()->mutable_tuning()->insert(defect_.story.settings.begin(), defect_.story.settings.end());
-  return script_.system().description().records() ? DefineFromLines(request) : DefineFromCommand(request);
+  const Description& system = script_.system().description();
+  if (system.records()) return DefineFromLines(request);
+  return system.embedded() ? absl::UnimplementedError("the driver has no commands for a node")
+                           : DefineFromCommand(request);
 }
 
 absl::Status ScriptNodes::DefineFromLines(const Request& node) {
@@ -46,7 +49,7 @@ absl::Status ScriptNodes::DefineFromLines(const Request& node) {
   usable.mutable_usable();
   const std::optional<ScriptLines> ready = server ? script_.LinesFor(usable, n) : std::nullopt;
   if (!ready) return absl::UnimplementedError("the driver has no command that starts such a server");
-  DefineLauncher(server->user());
+  if (!script_.system().description().embedded()) DefineLauncher(server->user());
   Redefine(absl::StrCat("server_", n, "() {\n  ", absl::StrJoin(server->lines(), "\n  "), "\n}"), &servers_[n]);
   Redefine(absl::StrCat("ready_", n, "() { ", absl::StrJoin(ready->lines(), " && "), "; }"), &checks_[n]);
   return absl::OkStatus();
@@ -92,7 +95,7 @@ void ScriptNodes::StartAll(bool prepares) {
   for (const Place& place : places_) up_.insert(place.n());
   if (prepares) script_.Title("The cluster");
   for (const Place& place : places_) script_.Line(absl::StrCat("start ", place.n()));
-  script_.Define(kScriptServes);
+  if (!script_.system().description().embedded()) script_.Define(kScriptServes);
   for (const Place& place : places_) script_.Line(absl::StrCat("serves ", place.n(), " || exit 125"));
   Request setup;
   setup.mutable_setup()->set_objects(defect_.is_recorded ? 0 : 1);
@@ -136,7 +139,7 @@ absl::Status ScriptNodes::AddFault(const fault::Fault& fault) {
   if (fault.has_pause()) {
     const uint32_t n = NodeOf(fault.pause().target());
     if (!up_.contains(n) || !paused_.insert(n).second) return absl::OkStatus();
-    script_.Line(absl::StrCat("kill -STOP -- \"-${server[", n, "]}\""));
+    Signal(n, "STOP");
     if (fault.pause().until_writes() > 0 || fault.pause().resume_after_us() == 0) return absl::OkStatus();
     script_.Line(absl::StrCat("sleep ", script_.Seconds(fault.pause().resume_after_us())));
     Resume(n);
@@ -198,7 +201,13 @@ void ScriptNodes::DefineReadiness(uint32_t n, const NodeCommand::Ready& ready) {
 }
 
 void ScriptNodes::Resume(uint32_t n) {
-  if (paused_.erase(n) > 0) script_.Line(absl::StrCat("kill -CONT -- \"-${server[", n, "]}\""));
+  if (paused_.erase(n) > 0) Signal(n, "CONT");
+}
+
+void ScriptNodes::Signal(uint32_t n, const std::string& signal) {
+  script_.Line(script_.system().description().embedded()
+                   ? absl::StrCat("for group in ${server[", n, "]}; do kill -", signal, " -- \"-$group\"; done")
+                   : absl::StrCat("kill -", signal, " -- \"-${server[", n, "]}\""));
 }
 
 void ScriptNodes::Restart(uint32_t n) {

@@ -48,6 +48,7 @@ class ScriptNodes {
   void DefineLauncher(const std::string& user);
   void DefineReadiness(uint32_t n, const NodeCommand::Ready& ready);
   void Resume(uint32_t n);
+  void Signal(uint32_t n, const std::string& signal);
   void Restart(uint32_t n);
 
   ScriptText& script_;

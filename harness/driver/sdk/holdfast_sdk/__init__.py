@@ -5,6 +5,7 @@
     outcomes   Refused and Uncertain, with which a method says that its outcome is not ok
     polling    waiting for something until a deadline
     tools      running the programs of a database
+    embedded   starting processes on a node that has no server
     settings   the flags that plans choose at random
     grammar    random native commands from templates
     content    rows, and contents that can be compared

@@ -242,6 +242,7 @@ class Description:
     families: list[Description.Family] = field(default_factory=list)
     limits: list[Description.Limit] = field(default_factory=list)
     records: bool = False
+    embedded: bool = False
 
 
 @dataclass

@@ -42,9 +42,13 @@ def run(words: Sequence[str], deadline: float, *, env: Mapping[str, str] | None 
 
     The program is paused `stops` times for a moment, so that it meets as many changes as it would in a large database.
     """
-    name = os.path.basename(words[0])
-    with subprocess.Popen(words, env={**os.environ, **(env or {})}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.PIPE, text=True, errors="replace") as tool:
+    return finish(subprocess.Popen(words, env={**os.environ, **(env or {})}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                   stderr=subprocess.PIPE), os.path.basename(words[0]), deadline, stops=stops)
+
+
+def finish(tool: subprocess.Popen[bytes], name: str, deadline: float, *, stops: int = 0) -> str:
+    """Does the same for a program that was started in another way, with a pipe for each output or one for both."""
+    with tool:
         _hold_up(tool, stops)
         try:
             output, errors = tool.communicate(timeout=time_left(deadline))
@@ -52,8 +56,8 @@ def run(words: Sequence[str], deadline: float, *, env: Mapping[str, str] | None 
             tool.kill()
             raise ToolTimedOut(name, (error.stderr or b"").decode(errors="replace")) from error
     if tool.returncode != 0:
-        raise ToolFailed(name, tool.returncode, errors)
-    return output
+        raise ToolFailed(name, tool.returncode, _text(output if errors is None else errors))
+    return _text(output)
 
 
 def version_text(program: str) -> str:
@@ -75,7 +79,11 @@ def version_numbers(version: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", version)))
 
 
-def _hold_up(tool: subprocess.Popen[str], stops: int) -> None:
+def _text(output: bytes) -> str:
+    return re.sub(r"\r\n?", "\n", output.decode(errors="replace"))
+
+
+def _hold_up(tool: subprocess.Popen[bytes], stops: int) -> None:
     for _ in range(stops):
         time.sleep(random.uniform(0.001, 0.008))
         if tool.poll() is not None:
