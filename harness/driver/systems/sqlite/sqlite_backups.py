@@ -16,8 +16,14 @@ def save_arguments(settings: Settings, database: str, file: str) -> list[str]:
     return ["-bail", database, f".timeout {BUSY_MS}", *commands[settings["backup"]]]
 
 
-def restore_arguments(settings: Settings, file: str, database: str) -> list[str]:
-    """Returns none if the file is to be copied. A dump is read into a file that is made as the original was."""
-    if settings.dumps:
-        return ["-bail", database, settings.pragmas(OF_FILE), f".read '{file}'"]
-    return ["-bail", database, f".restore '{file}'"] if settings["restore_by"] == ".restore" else []
+def restore_runs(settings: Settings, file: str, database: str) -> list[list[str]]:
+    """Returns the arguments of each run, or none if the file is to be copied.
+
+    A dump is read into an empty file with the settings of the original. A run of its own makes that, since newer shells
+    allow a dump to write to the schema only if no statement comes before it.
+    """
+    if not settings.dumps:
+        return [["-bail", database, f".restore '{file}'"]] if settings["restore_by"] == ".restore" else []
+    changed = [flag for flag, values in OF_FILE.items() if settings[flag] != values[0]]
+    create = [["-bail", database, settings.pragmas(changed) + " CREATE TABLE t (a); DROP TABLE t;"]] if changed else []
+    return [*create, ["-bail", database, f".read '{file}'"]]

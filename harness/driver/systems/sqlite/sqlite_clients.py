@@ -1,12 +1,14 @@
-"""Rows and lists. Keys and values of rows are BLOBs, which hold any character and sort by their bytes."""
+"""Rows, lists and native commands. Keys and values of rows are BLOBs, which hold any character and sort by their bytes."""
 from __future__ import annotations
 
+import re
 import time
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import holds
 from holdfast_sdk.record import notes
-from sqlite_shell import Database, Shell
+from sqlite_commands import Draw
+from sqlite_shell import Database, Rejected, Shell
 
 CLIENT = "sql"  # the function of a script that takes statements
 
@@ -50,6 +52,36 @@ def transact(database: Database, call: pb.Transact, deadline: float) -> pb.Trans
 def lists(database: Database, deadline: float) -> pb.Rows:
     lines = database.run("SELECT key, items FROM lists ORDER BY key;", deadline)
     return pb.Rows([pb.Row(key, items) for key, items in (line.split("|") for line in lines)])
+
+
+def native(database: Database, call: pb.Native, deadline: float) -> pb.NativeDone:
+    """A command that misses its table is sent once more after one that makes the table."""
+    draw = Draw(call, database.settings)
+    command = draw.command()
+    try:
+        return pb.NativeDone(_send(database, *command, deadline))
+    except Rejected as error:
+        missing = re.search(r"no such table: (?:main\.)?s\d+_([tfr])(\d+)", str(error))
+        if not missing:
+            raise
+    made = _send(database, *draw.creation(missing[1], int(missing[2])), deadline)
+    return pb.NativeDone(f"{made} {_send(database, *command, deadline)}")
+
+
+def _send(database: Database, name: str, text: str, deadline: float) -> str:
+    is_rejected = False
+    with database.connection(deadline) as shell:
+        try:
+            shell.run(text, deadline)
+        except Rejected as error:
+            is_rejected = True
+            raise Rejected(f"{text} {error}") from error
+        finally:
+            # A line of several statements may have had an effect before it failed.
+            notes().command(CLIENT, text, name, is_rejected and text.count(";") == 1)
+            if is_rejected and text.startswith(("BEGIN", "SAVEPOINT")):
+                notes().command(CLIENT, "ROLLBACK;")
+    return text
 
 
 def _apply(shell: Shell, op: pb.Op, deadline: float) -> pb.Invoked.Result:

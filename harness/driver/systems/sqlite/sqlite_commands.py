@@ -6,6 +6,7 @@ statement depends on chance or on the time, so that a script can repeat it. In a
 from __future__ import annotations
 
 import random
+import re
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
@@ -39,7 +40,7 @@ RULES = {
 
 
 def _table(definition: str, options: str = "") -> str:
-    return f"CREATE TABLE IF NOT EXISTS {{T}} ({definition}){options}; INSERT OR IGNORE INTO {{T}} (id, a, b) VALUES {{row}}, {{row}}"
+    return f"CREATE TABLE {{T}} ({definition}){options}; INSERT OR IGNORE INTO {{T}} (id, a, b) VALUES {{row}}, {{row}}"
 
 
 def _insert(value: str) -> str:
@@ -70,7 +71,7 @@ FAMILIES = {
         "generated": _table("id INTEGER PRIMARY KEY, {c{type} AS (id * 2), a, b|a, b, c{type} AS ({expression}) {STORED|VIRTUAL}}"),
         "column-names": _table("id{| INTEGER PRIMARY KEY}, a, b, c, {rowid|oid|\"select\"|[x y]|`q\"`|\"é\"|\"1\"} DEFAULT {100}"),
         "comments": _table("id INTEGER PRIMARY KEY /* the key; it's \"one\" */, {columns}"),
-        "create-as": "CREATE TABLE {t} AS SELECT id, a, b, {expression} AS c FROM {t} LIMIT 200",
+        "create-as": "CREATE TABLE {other t} AS SELECT id, a, b, {expression} AS c FROM {T} LIMIT 200",
         "drop-table": "DROP TABLE {t}"},
     "constraints": {
         "unique": _table("id INTEGER PRIMARY KEY, {columns}, UNIQUE ({a|a, b}){conflict}"),
@@ -82,7 +83,7 @@ FAMILIES = {
     "autoincrement": {
         "autoincrement": _table("id INTEGER PRIMARY KEY AUTOINCREMENT, {columns}"), "next-id": "INSERT INTO {t} (a) VALUES ({value})",
         "delete-last": "DELETE FROM {T} WHERE id = (SELECT max(id) FROM {T})",
-        "set-sequence": "UPDATE sqlite_sequence SET seq = seq + {1000} WHERE name = '{prefix}t{n}'", "drop-table": "DROP TABLE {t}"},
+        "set-sequence": "UPDATE sqlite_sequence SET seq = seq + {1000} WHERE name = '{name}'", "drop-table": "DROP TABLE {t}"},
     "values": {
         **TABLE, "integers": _insert("{integer}"), "reals": _insert("{real}"), "texts": _insert("{piece} ¦¦ {piece} ¦¦ {piece}"),
         "blobs": _insert("{x''|x'00'|x'{1000..9999}ff00'|zeroblob({5000})}"), "nul-in-text": _insert("{piece} ¦¦ char(0) ¦¦ {piece}"),
@@ -101,20 +102,20 @@ FAMILIES = {
         "insert-into-view": "INSERT INTO {v} (id, a, b) VALUES {row}", "drop-view": "DROP VIEW {v}",
         "drop-trigger": "DROP TRIGGER {g}", "write": "{write}"},
     "alter": {
-        **TABLE, "rename-table": "ALTER TABLE {t} RENAME TO {t}",
+        **TABLE, "rename-table": "ALTER TABLE {T} RENAME TO {other t}",
         "rename-column": "ALTER TABLE {t} RENAME COLUMN {c TO d|d TO c|e TO \"e 2\"}",
         "add-column": "ALTER TABLE {t} ADD COLUMN {c|d|e}{type}{| DEFAULT {{100}|1.5|{text}}| NOT NULL DEFAULT 0| AS ({expression})}",
         "drop-column": "ALTER TABLE {t} DROP COLUMN {c|d|e}", "drop-table": "DROP TABLE {t}", "write": "{write}"},
     "full-text search": {
         "fts5": "CREATE VIRTUAL TABLE {F} USING fts5(a, b{| UNINDEXED}{|, prefix='2 3'|, tokenize={porter|trigram|ascii}|, content=''"
                 "|, detail={none|column}|, columnsize=0}); INSERT INTO {F} (a, b) VALUES ({text}, {text})",
-        "fts4": "CREATE VIRTUAL TABLE {f} USING {fts3(a, b)|fts4(a, b{|, prefix=2|, order=desc|, languageid=l|, notindexed=b})}",
+        "fts4": "CREATE VIRTUAL TABLE {F} USING {fts3(a, b)|fts4(a, b{|, prefix=2|, order=desc|, languageid=l|, notindexed=b})}",
         "fts-insert": "REPLACE INTO {f} (rowid, a, b) VALUES ({id}, {text}, {text})",
         "fts-insert-many": "INSERT INTO {f} (a, b) SELECT {text} ¦¦ value, {text} FROM generate_series(1, {100})",
         "fts-update": "UPDATE {f} SET a = {text} WHERE rowid % {2..7} = 0", "fts-delete": "DELETE FROM {f} WHERE a MATCH '{alpha|runs}'",
         "fts-maintain": "INSERT INTO {F} ({F}) VALUES ('{optimize|rebuild|integrity-check}')",
         "fts-configure": "INSERT INTO {F} ({F}, rank) VALUES ({'automerge', {2..8}|'pgsz', {64..4000}|'merge', {-|}{1..50}})",
-        "fts-rename": "ALTER TABLE {f} RENAME TO {f}", "fts-drop": "DROP TABLE {f}"},
+        "fts-rename": "ALTER TABLE {F} RENAME TO {other f}", "fts-drop": "DROP TABLE {f}"},
     "r-tree": {
         "rtree": "CREATE VIRTUAL TABLE {R} USING rtree{|_i32}(id, x0, x1, y0, y1{|, +a}); "
                  "INSERT INTO {R} (id, x0, x1, y0, y1) VALUES ({box})",
@@ -122,7 +123,7 @@ FAMILIES = {
         "rtree-insert-many": "REPLACE INTO {r} (id, x0, x1, y0, y1) SELECT value, value % 37, value + 40, -value, 0 "
                              "FROM generate_series(1, {300})",
         "rtree-update": "UPDATE {r} SET x1 = x1 + {50} WHERE id % {2..7} = 0", "rtree-delete": "DELETE FROM {r} WHERE x0 < {30}",
-        "rtree-rename": "ALTER TABLE {r} RENAME TO {r}", "rtree-drop": "DROP TABLE {r}"},
+        "rtree-rename": "ALTER TABLE {R} RENAME TO {other r}", "rtree-drop": "DROP TABLE {r}"},
     "file": {
         **TABLE, "write": "{write}", "header": "PRAGMA {user_version|application_id} = {-|}{2147483647}",
         "checkpoint": "PRAGMA wal_checkpoint({PASSIVE|FULL|RESTART|TRUNCATE})", "vacuum": "VACUUM",
@@ -139,13 +140,28 @@ def families() -> list[pb.Description.Family]:
     return [pb.Description.Family(name, list(commands)) for name, commands in FAMILIES.items()]
 
 
-def draw(call: pb.Native, settings: Settings) -> tuple[str, str]:
-    """Returns the name and the text of a command."""
-    choices, prefix, count = random.Random(call.seed), f"s{call.space}_", call.objects or OBJECTS
-    left_out = NOT_IN_DUMPS if settings.dumps else ["header"] * (call.space != HEADER_SPACE)
-    names = [name for name in call.commands or [*TEMPLATES, *TABLE, *TABLE] if name in TEMPLATES and name not in left_out]
-    name = choices.choice(names or list(TABLE))
-    objects = {kind: [f'"{prefix}{kind}3 é\'"' if n == 3 else f"{prefix}{kind}{n}" for n in range(1, count + 1)] for kind in "tivgfr"}
-    fixed = {kind.upper(): [choices.choice(objects[kind])] for kind in "tfr"}
-    grammar = Grammar({**RULES, **objects, **fixed, "prefix": [prefix], "n": [f"{{1..{count}}}"]}, brackets="{}")
-    return name, grammar.expand(TEMPLATES[name], choices).replace("¦", "|") + ";"
+class Draw:
+    """The choices for one request. Its methods return the name and the text of a command."""
+
+    def __init__(self, call: pb.Native, settings: Settings) -> None:
+        self._choices, self._prefix, self._count = random.Random(call.seed), f"s{call.space}_", call.objects or OBJECTS
+        left_out = NOT_IN_DUMPS if settings.dumps else ["header"] * (call.space != HEADER_SPACE)
+        self._names = [name for name in call.commands or TEMPLATES if name in TEMPLATES and name not in left_out]
+
+    def command(self) -> tuple[str, str]:
+        return self._expand(self._choices.choice(self._names or list(TABLE)), self._choices.randint(1, self._count))
+
+    def creation(self, kind: str, number: int) -> tuple[str, str]:
+        """Returns a command that makes this table, if possible one of those that the plan has chosen."""
+        makers = [name for name, template in TEMPLATES.items() if re.match(f"CREATE [A-Z ]+ {{{kind.upper()}}}", template)]
+        return self._expand(self._choices.choice([name for name in makers if name in self._names] or makers[:1]), number)
+
+    def _expand(self, name: str, number: int) -> tuple[str, str]:
+        def named(kind: str, n: int) -> str:
+            return f'"{self._prefix}{kind}{n} é\'"' if n % 3 == 0 else f"{self._prefix}{kind}{n}"
+
+        rules = {**RULES, "name": [named("t", number).strip('"').replace("'", "''")]}
+        for kind in "tivgfr":
+            rules[kind] = [named(kind, n) for n in range(1, self._count + 1)]
+            rules[kind.upper()], rules["other " + kind] = [named(kind, number)], [named(kind, number + 1), *rules[kind]]
+        return name, Grammar(rules, brackets="{}").expand(TEMPLATES[name], self._choices).replace("¦", "|") + ";"

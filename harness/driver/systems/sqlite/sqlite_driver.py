@@ -26,12 +26,12 @@ from holdfast_sdk.polling import time_left
 from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
-from sqlite_backups import restore_arguments, save_arguments
+from sqlite_backups import restore_runs, save_arguments
 from sqlite_litestream import Litestream
 from sqlite_sample import KINDS, Sample
 from sqlite_script import ALONE, IDLE_S, Script
 from sqlite_settings import FILE, HAS_LITESTREAM, OF_FILE, TABLES, TUNING, Settings
-from sqlite_shell import SHELL, Damaged, Database, Rejected
+from sqlite_shell import SHELL, Damaged, Database, without_place
 
 DURABILITY = "https://sqlite.org/pragma.html#pragma_synchronous"
 STATEMENTS = {"flush": "PRAGMA wal_checkpoint(PASSIVE);", "compact": "VACUUM;"}
@@ -111,23 +111,11 @@ class SqliteDriver(Driver):
     def native(self, call: pb.Native, deadline: float) -> pb.NativeDone:
         if self.sample:
             return pb.NativeDone(self.sample.change(self.database, call.seed, deadline))
-        name, text = sqlite_commands.draw(call, self.database.settings)
         if self.database.settings["changes"] == "sparse":
             time.sleep(random.Random(call.seed).uniform(0, SPARSE_REST_S))
         self._await_work(deadline)
-        with _turn(self._native, deadline), self.database.connection(deadline) as shell:
-            is_refused = False
-            try:
-                shell.run(text, deadline)
-            except Rejected as error:
-                is_refused = True
-                raise Rejected(f"{text} {error}") from error
-            finally:
-                # A line of several statements may have had an effect before it failed.
-                notes().command(sqlite_clients.CLIENT, text, name, is_refused and text.count(";") == 1)
-                if is_refused and text.startswith(("BEGIN", "SAVEPOINT")):
-                    notes().command(sqlite_clients.CLIENT, "ROLLBACK;")
-        return pb.NativeDone(text)
+        with _turn(self._native, deadline):
+            return sqlite_clients.native(self.database, call, deadline)
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
         content = sqlite_content.read(self.database, call.space, deadline)
@@ -163,8 +151,12 @@ class SqliteDriver(Driver):
         settings, path, target = self.database.settings, Path(call.path), f"{call.cluster[0].dir}/{FILE}"
         if settings.replicates:
             self._restored_from = sqlite_litestream.restore(path, target, settings, deadline)
-        elif arguments := restore_arguments(settings, str(path / BACKUP), target):
-            tools.run([*SHELL, *arguments], deadline)
+        elif runs := restore_runs(settings, str(path / BACKUP), target):
+            try:
+                for arguments in runs:
+                    tools.run([*SHELL, *arguments], deadline)
+            except tools.ToolFailed as error:
+                raise Refused(without_place(error.errors)) from error
         else:
             require((path / BACKUP).exists(), "the backup has left no file")
             shutil.copyfile(path / BACKUP, target)

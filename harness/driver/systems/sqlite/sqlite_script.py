@@ -10,7 +10,7 @@ import shlex
 import sqlite_content
 from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
-from sqlite_backups import restore_arguments, save_arguments
+from sqlite_backups import restore_runs, save_arguments
 from sqlite_clients import statement_of
 from sqlite_litestream import AFTER_THE_END, restore_target
 from sqlite_settings import BUSY_MS, FILE, OF_CONNECTION, OF_FILE, TABLES, Settings
@@ -112,8 +112,8 @@ class Script:
     def _restore(self, path: str) -> pb.ScriptLines:
         settings, lines = self._settings, ['mkdir -p "$dir/n1"']
         if not settings.replicates:
-            arguments = restore_arguments(settings, path, self._database)
-            return pb.ScriptLines([*lines, _shell(arguments) if arguments else f'cp {path} "$db"'])
+            runs = [_shell(arguments) for arguments in restore_runs(settings, path, self._database)]
+            return pb.ScriptLines(lines + (runs or [f'cp {path} "$db"']))
         earlier = f'restore_from {path}.later "$(cat {path}.point)"'
         if restore_target(settings) == "latest":
             lines.append(f"restore_from {path}")

@@ -33,6 +33,11 @@ class Damaged(Uncertain):
     """SQLite calls the file corrupt, or has crashed. Newer versions say the same of a read that fails."""
 
 
+def without_place(errors: str) -> str:
+    """Returns the first message without its line and file, which differ from run to run."""
+    return re.sub(r"^.*?near line \d+[^:]*: ", "", errors.partition("\n")[0])
+
+
 class Shell:
     def __init__(self, machine: Machine, path: str) -> None:
         self._process = process = machine.start([*SHELL, path], stdin=subprocess.PIPE)
@@ -60,7 +65,7 @@ class Shell:
                     raise self._ending(errors + self._read_errors())
             errors += self._read_errors()
         if errors:
-            message = re.sub(r"^.*?near line \d+: ", "", errors.decode(errors="replace").splitlines()[0])
+            message = without_place(errors.decode(errors="replace"))
             raise (Damaged if DAMAGE.search(message) else Uncertain if DISK_ERROR.search(message) else Rejected)(message)
         return output[:-len(END)].decode(errors="backslashreplace").split("\n")[:-1]
 
