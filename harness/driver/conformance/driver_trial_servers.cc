@@ -44,6 +44,14 @@ std::string DriverTrial::CheckOutcomes(const std::string& situation, const std::
   while (writes.size() < kWritesBefore && open > 0) system_->channel().Run(100);
   disturb();
   while (open > 0) system_->channel().Run(100);
+  // Nothing but the driver's care ties its processes to a node without a server.
+  bool has_escaped = false;
+  if (system_->description().embedded()) {
+    left[1] = 1;
+    send(1);
+    while (open > 0) system_->channel().Run(100);
+    has_escaped = writes.back().answer.outcome() == Answer::ok;
+  }
   const uint64_t late = system_->channel().unanswered() - unanswered_before;
   std::string problem = repair();
   Request usable;
@@ -59,6 +67,10 @@ std::string DriverTrial::CheckOutcomes(const std::string& situation, const std::
   if (late > 0) {
     return absl::StrCat(situation, ", ", late, " puts with a deadline of ", kDeadlineMs,
                         " ms were not answered even one second later: the driver must answer `indeterminate` in time");
+  }
+  if (has_escaped) {
+    return absl::StrCat(situation, ", a new put succeeded: faults miss the process that made it. ",
+                        "Description.embedded says how it must be started");
   }
   if (!problem.empty()) return problem;
   for (const Write& write : writes) {
