@@ -67,6 +67,7 @@ endforeach()
 add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)
+add_subdirectory(systems/sqlite)
 
 holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS holdfast_driver_cluster)
 

@@ -15,6 +15,7 @@ import json
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -56,6 +57,7 @@ class Litestream:
         with self._lock:
             self._is_wanted = True
             self._launch()
+        poll(self._listens, min(deadline, time.time() + START_S), 0.005)
         if self._is_disabled:
             self._control("start", deadline=deadline)
             self._is_disabled = False
@@ -97,6 +99,11 @@ class Litestream:
     def _control(self, *words: str, deadline: float) -> str:
         command = ["litestream", *words, "-socket", self._socket, self._database.path]
         return tools.finish(self._machine.start(command, stderr=subprocess.STDOUT), "litestream", deadline)
+
+    def _listens(self) -> bool:
+        with socket.socket(socket.AF_UNIX) as probe:
+            probe.setblocking(False)
+            return probe.connect_ex(self._socket) == 0
 
     def _launch(self) -> None:
         if self._is_wanted and not self._is_retired and (self._process is None or self._process.poll() is not None):

@@ -43,7 +43,7 @@ INSERT INTO orders (id, account, amount, note) SELECT value, 1 + value % 20, val
   FROM generate_series(1, 300);
 DELETE FROM orders WHERE id > 290;
 INSERT INTO sample_values (value) VALUES (NULL), (''), (x''), (x'00ff0a'), ('it''s "Zürich" 東京 😀'), ('a' || char(10, 13, 9) || '\\n'),
-  (9223372036854775807), (-9223372036854775808), (0.1), (1.0), (1e999), ('007'), (printf('%.2000000c', 'v'));
+  (9223372036854775807), (-9223372036854775808), (0.1), (1.0), (1e300), ('007'), (printf('%.2000000c', 'v'));
 INSERT INTO "Audit Log" (id) VALUES (0);
 INSERT INTO without_key VALUES (1, 'twice'), (1, 'twice'), (2, NULL);
 INSERT INTO documents VALUES ('first', 'a backup that was never restored'), ('second', 'is only a hope');

@@ -16,7 +16,7 @@ TABLES = ("CREATE TABLE IF NOT EXISTS kv (key BLOB PRIMARY KEY, value BLOB); "
 OF_FILE = {"page_size": ["4096", "512", "1024", "16384", "65536"], "auto_vacuum": ["none", "full", "incremental"],
            "encoding": ["UTF8", "UTF8", "UTF16le", "UTF16be"]}
 OF_CONNECTION = {"journal_mode": ["wal", "delete", "truncate", "persist"], "synchronous": ["extra", "normal"],
-                 "wal_autocheckpoint": ["1000", "0", "10"], "journal_size_limit": ["-1", "0", "65536"],
+                 "wal_autocheckpoint": ["1000", "0", "10", "100"], "journal_size_limit": ["-1", "0", "65536"],
                  "cache_size": ["-2000", "10"], "secure_delete": ["off", "on"], "foreign_keys": ["off", "on"]}
 OF_LITESTREAM = {"intervals": ["short", "default"], "retention": ["default", "short"], "checkpoints": ["default", "often"],
                  "restore_to": ["latest", "txid", "time"], "replica_after_restore": ["same", "new"]}
