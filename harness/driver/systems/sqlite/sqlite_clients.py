@@ -54,10 +54,8 @@ def lists(database: Database, deadline: float) -> pb.Rows:
     return pb.Rows([pb.Row(key, items) for key, items in (line.split("|") for line in lines)])
 
 
-def native(database: Database, call: pb.Native, deadline: float) -> pb.NativeDone:
+def native(database: Database, draw: Draw, command: tuple[str, str], deadline: float) -> pb.NativeDone:
     """A command that misses its table is sent once more after one that makes the table."""
-    draw = Draw(call, database.settings)
-    command = draw.command()
     try:
         return pb.NativeDone(_send(database, *command, deadline))
     except Rejected as error:
@@ -69,17 +67,17 @@ def native(database: Database, call: pb.Native, deadline: float) -> pb.NativeDon
 
 
 def _send(database: Database, name: str, text: str, deadline: float) -> str:
-    is_rejected = False
+    rejection = ""
     with database.connection(deadline) as shell:
         try:
             shell.run(text, deadline)
         except Rejected as error:
-            is_rejected = True
+            rejection = str(error)
             raise Rejected(f"{text} {error}") from error
         finally:
             # A line of several statements may have had an effect before it failed.
-            notes().command(CLIENT, text, name, is_rejected and text.count(";") == 1)
-            if is_rejected and text.startswith(("BEGIN", "SAVEPOINT")):
+            notes().command(CLIENT, text, name, bool(rejection) and (text.count(";") == 1 or "already exists" in rejection))
+            if rejection and text.startswith(("BEGIN", "SAVEPOINT")):
                 notes().command(CLIENT, "ROLLBACK;")
     return text
 

@@ -11,7 +11,7 @@ import re
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from sqlite_content import HEADER_SPACE
-from sqlite_settings import Settings
+from sqlite_settings import OPERATIONS, Settings
 
 RULES = {
     "id": ["{1..20}", "{1..20}", "{1..600}"],
@@ -134,10 +134,13 @@ TEMPLATES = {name: template for family in FAMILIES.values() for name, template i
 # A dump has neither the file's header nor, as https://sqlite.org/nulinstr.html says, text after a NUL character.
 NOT_IN_DUMPS = ("header", "nul-in-text")
 OBJECTS = 3
+WITH_LITESTREAM = [pb.Description.Needs(tuning={"backup": "litestream"})]
 
 
 def families() -> list[pb.Description.Family]:
-    return [pb.Description.Family(name, list(commands)) for name, commands in FAMILIES.items()]
+    """Plans have only a few admin operations, so those of Litestream are also a family, in which they meet other commands."""
+    of_litestream = pb.Description.Family("litestream", [*FAMILIES["file"], *OPERATIONS], WITH_LITESTREAM)
+    return [pb.Description.Family(name, list(commands)) for name, commands in FAMILIES.items()] + [of_litestream] * bool(OPERATIONS)
 
 
 class Draw:
@@ -146,10 +149,13 @@ class Draw:
     def __init__(self, call: pb.Native, settings: Settings) -> None:
         self._choices, self._prefix, self._count = random.Random(call.seed), f"s{call.space}_", call.objects or OBJECTS
         left_out = NOT_IN_DUMPS if settings.dumps else ["header"] * (call.space != HEADER_SPACE)
-        self._names = [name for name in call.commands or TEMPLATES if name in TEMPLATES and name not in left_out]
+        known = [*TEMPLATES, *OPERATIONS * settings.replicates]
+        self._names = [name for name in call.commands or TEMPLATES if name in known and name not in left_out]
 
     def command(self) -> tuple[str, str]:
-        return self._expand(self._choices.choice(self._names or list(TABLE)), self._choices.randint(1, self._count))
+        """An operation of Litestream has no text."""
+        name = self._choices.choice(self._names or list(TABLE))
+        return (name, "") if name in OPERATIONS else self._expand(name, self._choices.randint(1, self._count))
 
     def creation(self, kind: str, number: int) -> tuple[str, str]:
         """Returns a command that makes this table, if possible one of those that the plan has chosen."""

@@ -29,13 +29,12 @@ from holdfast_sdk.settings import offered
 from sqlite_backups import restore_runs, save_arguments
 from sqlite_litestream import Litestream
 from sqlite_sample import KINDS, Sample
-from sqlite_script import ALONE, IDLE_S, Script
-from sqlite_settings import FILE, HAS_LITESTREAM, OF_FILE, TABLES, TUNING, Settings
+from sqlite_script import IDLE_S, Script
+from sqlite_settings import ALONE, FILE, HAS_LITESTREAM, OF_FILE, OPERATIONS, TABLES, TUNING, Settings
 from sqlite_shell import SHELL, Damaged, Database, without_place
 
 DURABILITY = "https://sqlite.org/pragma.html#pragma_synchronous"
 STATEMENTS = {"flush": "PRAGMA wal_checkpoint(PASSIVE);", "compact": "VACUUM;"}
-OF_LITESTREAM = ["litestream-stop", "litestream-kill", "litestream-start", "litestream-disable", *ALONE] * HAS_LITESTREAM
 SPARSE_REST_S = 0.3
 BACKUP = "backup"  # the one file in the folder of a snapshot that sqlite3 has made
 
@@ -57,7 +56,6 @@ class SqliteDriver(Driver):
 
     def describe(self, call: pb.Describe, deadline: float) -> pb.Description:
         version = tools.version_in(tools.version_text("sqlite3"))  # It is that of the library which the program has loaded.
-        needs = [pb.Description.Needs(tuning={"backup": "litestream"})]
         variants = [{"backup": "VACUUM INTO", "restore_by": ".restore", "journal_mode": "delete"}, {"backup": ".dump"}]
         variants += [{"backup": ".backup"}, {"restore_to": "txid"}, {"restore_to": "time"}] * HAS_LITESTREAM
         return pb.Description(
@@ -68,8 +66,9 @@ class SqliteDriver(Driver):
             isolation=[pb.Description.Isolation(levels=["strict-serializable"])],
             snapshot=pb.Description.Snapshots(of="cluster"), restore_offline=True, tuning=offered(TUNING),
             native=True, content=True, families=sqlite_commands.families(), records=True, sample=KINDS,
-            maintenance=list(STATEMENTS), procedures=["checkpoint", "vacuum", "reconnect", "idle", *OF_LITESTREAM],
-            limits=[pb.Description.Limit(name, needs) for name in OF_LITESTREAM], variants=list(map(pb.Description.Variant, variants)),
+            maintenance=list(STATEMENTS), procedures=["checkpoint", "vacuum", "reconnect", "idle", *OPERATIONS],
+            limits=[pb.Description.Limit(name, sqlite_commands.WITH_LITESTREAM) for name in OPERATIONS],
+            variants=list(map(pb.Description.Variant, variants)),
             power_loss=[pb.Description.PowerLoss("always", {"synchronous": "extra"}, DURABILITY)],
             files=[pb.Description.Files("log", "*-wal"), pb.Description.Files("log", "*-journal"), pb.Description.Files("data", "*.db"),
                    pb.Description.Files("snapshot", "*.ltx*")])
@@ -114,8 +113,14 @@ class SqliteDriver(Driver):
         if self.database.settings["changes"] == "sparse":
             time.sleep(random.Random(call.seed).uniform(0, SPARSE_REST_S))
         self._await_work(deadline)
-        with _turn(self._native, deadline):
-            return sqlite_clients.native(self.database, call, deadline)
+        draw = sqlite_commands.Draw(call, self.database.settings)
+        name, text = draw.command()
+        if text:
+            with _turn(self._native, deadline):
+                return sqlite_clients.native(self.database, draw, (name, text), deadline)
+        self.maintain(pb.Maintain(1, name), deadline)
+        notes().command(sqlite_clients.CLIENT, f"-- {name}", name)  # Campaigns count commands by these notes.
+        return pb.NativeDone(name)
 
     def content(self, call: pb.Content, deadline: float) -> pb.Rows:
         content = sqlite_content.read(self.database, call.space, deadline)
@@ -192,7 +197,7 @@ class SqliteDriver(Driver):
 
     def _operate_litestream(self, kind: str, deadline: float) -> None:
         """What is stopped stays so until it is started, at the latest by the next backup."""
-        if self.litestream is None or kind not in OF_LITESTREAM:
+        if self.litestream is None or kind not in OPERATIONS:
             raise Refused("there is no such admin operation with these settings")
         if kind in ALONE:
             self.litestream.run_alone(ALONE[kind], deadline)

@@ -13,7 +13,7 @@ from holdfast_sdk import messages as pb
 from sqlite_backups import restore_runs, save_arguments
 from sqlite_clients import statement_of
 from sqlite_litestream import AFTER_THE_END, restore_target
-from sqlite_settings import BUSY_MS, FILE, OF_CONNECTION, OF_FILE, TABLES, Settings
+from sqlite_settings import ALONE, BUSY_MS, FILE, OF_CONNECTION, OF_FILE, TABLES, Settings
 
 IDLE_S = 1.5
 FUNCTIONS = """db=$dir/n1/{file}
@@ -35,14 +35,18 @@ END
     replicator=$!
   fi
   await control sync -wait
+  # Litestream takes its first snapshot within seconds. One that came after the next steps would hide what they do.
+  for _ in $(seq 50); do compgen -G "$replica/ltx/9/*.ltx" >/dev/null && break; sleep 0.05; done
 }}
 litestream_stop() {{ is_wanted=; kill "-$1" "$replicator" && wait "$replicator"; true; }} 2>/dev/null"""
 COPY_REPLICA = """# Copies the replica as it is at one moment.
 copy_replica() { rm -rf "$1" && cp -al "$replica" "$1" && diff -r "$replica" "$1"; }"""
 RESTORE = """restore_from() {
   source=$1
-  litestream restore "${@:2}" -o "$db" "file://$source" >"$dir/restore.log" 2>&1 || ! cat "$dir/restore.log"
+  litestream restore "${@:2}" -o "$db" "file://$source" >"$dir/restore.log" 2>&1 || ! sed 's/.* error=//' "$dir/restore.log"
 }"""
+LOAD = """# Runs sqlite3, and prints its errors without their places.
+load() { sqlite3 "$@" 2>&1 | sed 's/.*near line [0-9]*[^:]*: //'; return "${PIPESTATUS[0]}"; }"""
 CONTENT = """# Prints what the database holds. The first program prints the queries for the second one.
 content() {{
   {{
@@ -52,9 +56,6 @@ END
     sql 'PRAGMA integrity_check'
   }} 2>&1 | grep -a {wanted} | LC_ALL=C sort
 }}"""
-# The commands of Litestream for which its service is stopped.
-ALONE = {"litestream-once": ["replicate", "-once"], "litestream-snapshot": ["replicate", "-once", "-force-snapshot"],
-         "litestream-reset": ["reset"]}
 
 
 class Script:
@@ -102,7 +103,7 @@ class Script:
 
     def _save(self, path: str) -> pb.ScriptLines:
         if not self._settings.replicates:
-            return pb.ScriptLines([_shell(save_arguments(self._settings, self._database, path))])
+            return pb.ScriptLines([_shell("sqlite3", save_arguments(self._settings, self._database, path))])
         points = {"txid": [f"""control sync -wait | awk '/"txid"/ {{ printf "-txid=%016x", $2 }}' >{path}.point"""],
                   "time": ["sleep 0.01", f"date -u +-timestamp=%FT%T.%3NZ >{path}.point"]}
         point = points.get(restore_target(self._settings), [])
@@ -112,8 +113,8 @@ class Script:
     def _restore(self, path: str) -> pb.ScriptLines:
         settings, lines = self._settings, ['mkdir -p "$dir/n1"']
         if not settings.replicates:
-            runs = [_shell(arguments) for arguments in restore_runs(settings, path, self._database)]
-            return pb.ScriptLines(lines + (runs or [f'cp {path} "$db"']))
+            runs = [_shell("load", arguments) for arguments in restore_runs(settings, path, self._database)]
+            return pb.ScriptLines(lines + (runs or [f'cp {path} "$db"']), functions=LOAD * bool(runs))
         earlier = f'restore_from {path}.later "$(cat {path}.point)"'
         if restore_target(settings) == "latest":
             lines.append(f"restore_from {path}")
@@ -148,5 +149,5 @@ def _quoted(word: str) -> str:
     return f'"{word}"' if "'" in word else shlex.quote(word)
 
 
-def _shell(arguments: list[str]) -> str:
-    return " ".join(["sqlite3", *map(_quoted, arguments)])
+def _shell(program: str, arguments: list[str]) -> str:
+    return " ".join([program, *map(_quoted, arguments)])

@@ -25,6 +25,10 @@ TUNING = {
     "dump_option": ["none", "--preserve-rowids", "--newlines"], "restore_by": ["copy", ".restore"],
     "native_during_backup": ["waits", "goes on"], "connections": ["kept", "brief"], "changes": ["dense", "sparse"],
     **OF_FILE, **OF_CONNECTION, **(OF_LITESTREAM if HAS_LITESTREAM else {})}
+# The commands of Litestream for which its service is stopped, and all that an operator does with it.
+ALONE = {"litestream-once": ["replicate", "-once"], "litestream-snapshot": ["replicate", "-once", "-force-snapshot"],
+         "litestream-reset": ["reset"]}
+OPERATIONS = ["litestream-stop", "litestream-kill", "litestream-start", "litestream-disable", *ALONE] * HAS_LITESTREAM
 
 
 class Settings(dict[str, str]):

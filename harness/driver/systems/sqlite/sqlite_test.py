@@ -145,7 +145,7 @@ class Conformance(InFolder):
 
 class Findings(InFolder):
     def test_a_wrong_restore_gets_a_script_and_keeps_its_backup(self) -> None:
-        self.run_plan(1, WORK, FORGETS_TRIGGERS, "--times=5")
+        self.run_plan(1, WORK, FORGETS_TRIGGERS, "--times=5", "--repeat=1", "--minimize-seconds=600")
         finding, = (self.folder / "out").iterdir()
         self.assertRegex(self.run_words(1, "bash", finding / "defect.sh"), r"(?s)< definition: s\d_g1.*DEFECT")
         self.assertIn("The defect did not show.", self.run_words(0, "bash", finding / "defect.sh", "--control"))
