@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Properties of findings of workloads in real servers: their evidence, their script, its control, and --known.
 
-Usage: scripts_test.py HOLDFAST [TEST...]. The plans lead to defects that Debian's Redis and PostgreSQL have.
+Usage: scripts_test.py HOLDFAST [TEST...]. The plans lead to defects that Debian's Redis, PostgreSQL and MariaDB have.
 """
 import json
 import os
@@ -109,11 +109,21 @@ class Postgres(WithFinding):
         self.assertRegex((finding / "evidence/rows.diff").read_text(), r"^table: s\d\.t\d.*\n-\(\d+,")
 
 
+@unittest.skipUnless(shutil.which("mariadb-backup"), "MariaDB is not installed")
+class Mariadb(WithFinding):
+    def test_a_replay_that_stops_gets_a_script_and_keeps_its_backup(self) -> None:
+        finding = self.find("mariadb", {"backup": "incremental", "restore_to": "binlog"},
+                            ["add-versioning", "alter-history", "drop-table"], 3)
+        self.assertIn("ERROR 4119", self.check_script(finding))
+        self.assertIn("kept backup: its restore shows the finding", self.run_words(1, HOLDFAST, "replay", finding))
+
+
 class Needs(unittest.TestCase):
     def test_what_a_shipped_defect_needs_is_what_its_driver_offers(self) -> None:
         checked = 0
-        for system, folder in (("postgres", "postgres-18"), ("valkey", "valkey"), ("mongodb", "mongodb")):
-            programs = SOURCE / "build/systems" / folder / "bin"
+        for system, folder in (("postgres", "postgres-18"), ("valkey", "valkey"), ("mongodb", "mongodb"),
+                               ("mariadb", "")):
+            programs = SOURCE / "build/systems" / folder / "bin" if folder else Path("/usr/bin")
             if not programs.exists():
                 continue
             environment = {**os.environ, "PATH": f"{programs}:{os.environ['PATH']}", "HOLDFAST_PROGRAMS": str(programs)}
@@ -130,8 +140,7 @@ class Needs(unittest.TestCase):
                 for flag, needed in needs.get("settings", {}).items():
                     self.assertLess(set(needed), values[flag], defect["name"])
                 checked += bool(needs)
-        if not checked:
-            self.skipTest("./dev test installs these versions only where there is micromamba")
+        self.assertGreater(checked, 0)
 
 
 if __name__ == "__main__":

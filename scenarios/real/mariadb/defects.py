@@ -53,12 +53,13 @@ def import_during_backup(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
-def during_increment(*statements: str) -> Callable[[bool], Outcome]:
+def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
-        """The statements come during an incremental backup. The control takes a second full one."""
+        """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
         server = with_tables()
         server.back_up("full")
-        server.back_up("later", "" if control else "full", statements)
+        server.sql(earlier)
+        server.back_up("later", "" if control else "full", [statement])
         return compare(server, lambda: restore("later") if control else restore("full", "later"))
     return show
 
@@ -90,7 +91,7 @@ TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
     "import-during-backup": import_during_backup,
-    "swap-loses-table": during_increment(SWAP, "TRUNCATE u"),
+    "swap-loses-table": during_increment("TRUNCATE u", earlier=SWAP),
     "swap-stops-prepare": during_increment(SWAP),
     "replay-versioned-alter": after_backup([*VERSIONING, "ALTER TABLE t ADD n int"], VERSIONING),
     "replay-sequence-gtid": after_backup(

@@ -123,7 +123,7 @@ class Script:
         first = [f"--{flag}={value}" for flag, value in settings.items() if flag.startswith(("innodb", "auto"))]
         more: dict[str, object] = {"character_set_server": "utf8mb4", "plugin_load_add": product.options["plugin_load_add"]}
         if product.is_mysql:
-            more |= {"mysqlx": "OFF", "skip_log_bin": "ON"}
+            more |= {"mysqlx": "OFF", "user": account(), "skip_log_bin": "ON"}
         if self._tuning.get("binlog") == "on" or self._replays or len(self._ports) > 1:
             more |= {"server_id": n, **product.binlog_options}
         options = shlex.join(f"--{flag}={value}" for flag, value in (more | settings).items())

@@ -8,6 +8,8 @@ from __future__ import annotations
 import contextlib
 import os
 import pwd
+import shutil
+import stat
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -63,7 +65,9 @@ exit 1
 
 
 def account() -> str:
-    """Only the packages of Debian make the user mysql."""
+    """Returns the user of the servers. Only Debian's packages make the user mysql, and only root can reach a private folder."""
+    if not all(folder.stat().st_mode & stat.S_IXOTH for folder in Path(shutil.which("mysqld") or "/").resolve().parents):
+        return "root"
     return "mysql" if "mysql" in (entry.pw_name for entry in pwd.getpwall()) else "nobody"
 
 
@@ -151,7 +155,9 @@ class Servers:
             **self.product.options, "datadir": self.data(n), "tmpdir": place.dir, "pid_file": place.dir + "/server.pid", "server_id": n,
             "bind_address": place.host, "port": place.ports["sql"], "socket": '""',
             "innodb_flush_log_at_trx_commit": 1 if is_synced else 2, "sync_binlog": int(is_synced)}
-        if not self.product.is_mysql:
+        if self.product.is_mysql:
+            options["user"] = account()
+        else:
             options["innodb_snapshot_isolation"] = "ON" if self.tuning["isolation"] == "repeatable read" else "OFF"
             options["debug_no_sync"] = "OFF" if is_synced else "ON"  # Only a power loss could tell the difference.
         if self.tuning["binlog"] == "on":

@@ -40,7 +40,9 @@ UNION ALL SELECT 'column: ' || name || '.' || attname, concat_ws(' ', format_typ
     CASE WHEN attnotnull THEN 'not null' END, 'identity ' || nullif(attidentity::text, ''),
     'generated ' || nullif(attgenerated::text, ''), 'default ' || pg_get_expr(adbin, adrelid),
     'storage', attstorage, 'compression ' || nullif(attcompression::text, ''), 'statistics ' || attstattarget,
-    nullif(attcollation, 0)::regcollation, attacl, attoptions)
+    nullif(attcollation, 0)::regcollation, attacl,
+    -- PostgreSQL 17.12 stamps each column with a number that a dump does not keep.
+    (SELECT array_agg(option) FROM unnest(attoptions) option WHERE option !~ '^pg_attver='))
   FROM r JOIN pg_attribute ON attrelid = r.oid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
   WHERE attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'p', 'c')
 UNION ALL SELECT 'index: ' || name, concat_ws(' ', pg_get_indexdef(oid), 'clustered', indisclustered,
