@@ -179,7 +179,7 @@ set_tests_properties(real_defect_tables PROPERTIES LABELS unit TIMEOUT 60)
 # Every driver with clients alone, where a finding is most likely the driver's mistake. After the colon stands the folder into which
 # ./dev installs a version that Debian lacks.
 set(systems ${PROJECT_SOURCE_DIR}/build/systems)
-foreach(entry etcd mariadb nats postgres redis mongodb:mongodb mysql:mysql postgres:postgres-18 redis:redis-8 valkey:valkey)
+foreach(entry etcd mariadb nats postgres redis sqlite sqlite:litestream mongodb:mongodb mysql:mysql postgres:postgres-18 redis:redis-8 valkey:valkey)
   string(REGEX MATCH "^[^:]+" system ${entry})
   string(REGEX MATCH "[^:]+$" name ${entry})
   set(flags --system=${system})
@@ -192,6 +192,7 @@ endforeach()
 
 # Known defects show by their scripts, and Holdfast itself still finds those that have a stored plan.
 set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=$<TARGET_FILE:holdfast> --check
+  --programs=${systems}/litestream
   --programs=${systems}/mongodb --programs=${systems}/mysql --programs=${systems}/postgres-18 --programs=${systems}/redis-8 --programs=${systems}/valkey)
 add_test(NAME real_defects COMMAND ${reproduce})
 add_test(NAME real_defects_by_plans COMMAND ${reproduce} --plans)

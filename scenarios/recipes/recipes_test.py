@@ -21,7 +21,9 @@ SKIPPED = 77
 SEARCH_TIME = "10m"
 # Each recipe must be complete in its folder, so these have a copy of the same file.
 COPIES = {"pick-backup": ["pg_basebackup", "pgbackrest", "barman"],
-          **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes"])}
+          **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes",
+                                               "sqlite-backup", "sqlite-vacuum", "sqlite-dump"])}
+FAIL_WITHOUT_FAULTS = ["litestream"]  # See lost-while-stopped in docs/defects/sqlite.md.
 
 
 def changed_files(mistake: Mistake) -> dict[str, str]:
@@ -86,7 +88,8 @@ def main() -> int:
     command = [options.holdfast, "run", *(f"--programs={folder}" for folder in programs)]
     cases: list[tuple[str, str, Mistake | None]] = [(mistake.name, mistake.recipe, mistake) for mistake in MISTAKES]
     if options.kind == "right":
-        cases = [(file.parent.name, file.parent.name, None) for file in sorted(HERE.glob("*/recipe.textproto"))]
+        cases = [(file.parent.name, file.parent.name, None) for file in sorted(HERE.glob("*/recipe.textproto"))
+                 if file.parent.name not in FAIL_WITHOUT_FAULTS]
     cases = [case for case in cases if re.search(options.only, case[0])]
     if not cases:
         sys.exit(f"no recipe matches {options.only!r}")
