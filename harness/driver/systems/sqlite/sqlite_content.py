@@ -13,6 +13,7 @@ from pathlib import Path
 from holdfast_sdk import Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, brief
+from sqlite_settings import FILE
 from sqlite_shell import Damaged, Database, Rejected
 
 # The value of the column @ in one line. It tells all types and all bits of a real apart, except the sign of zero.
@@ -44,7 +45,7 @@ def read(database: Database, space: int, deadline: float) -> pb.Rows:
     if not first.contradictions:
         return first
     try:
-        for path in Path(database.machine.dir).glob("*.db*"):
+        for path in Path(database.machine.dir).glob(FILE + "*"):
             path.read_bytes()
     except OSError as error:
         raise Uncertain(f"the files can't be read: {error}") from error

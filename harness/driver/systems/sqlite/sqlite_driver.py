@@ -93,6 +93,9 @@ class SqliteDriver(Driver):
         """A file is ready when it can be opened. Damage is left for the reads that follow, which report it at once."""
         with contextlib.suppress(Damaged):
             self.database.run("SELECT 1;" if self.sample else TABLES, deadline)
+        if self.litestream:
+            with contextlib.suppress(Refused):  # The next backup reports that.
+                self.litestream.settle(deadline)
 
     # --- Clients.
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import http.client
 import json
 import os
 import re
@@ -29,6 +30,7 @@ from sqlite_shell import Database
 
 RESTART_S = 0.1  # as RestartSec of systemd
 START_S = 4
+FIRST_SNAPSHOT_S = 2.5
 AFTER_THE_END = "timestamp does not exist"  # Litestream refuses a time after its last file.
 TICK_S = 0.002  # Litestream's times have whole milliseconds.
 
@@ -41,6 +43,7 @@ class Litestream:
         self._process: subprocess.Popen[bytes] | None = None
         self._lock = threading.Lock()  # of _process and _is_wanted
         self._is_wanted, self._is_disabled, self._is_retired = True, False, False
+        self._is_settled = False
         threading.Thread(target=self._supervise, daemon=True).start()
 
     def retire(self) -> None:
@@ -52,17 +55,22 @@ class Litestream:
         found = re.search(r"^(panic|fatal error): .*(\n.*){0,14}", log.read_text(errors="replace") if log.exists() else "", re.M)
         return ["Litestream has crashed: " + found[0]] if found else []
 
+    def settle(self, deadline: float) -> None:
+        """Waits for the first copy and the first snapshot, once. Otherwise most backups of a short plan would be these."""
+        if not self._is_settled:
+            self._is_settled = True
+            self.start(deadline)
+            poll(lambda: any(Path(self._replica).glob("ltx/9/*.ltx")), min(deadline, time.time() + FIRST_SNAPSHOT_S))
+
     def start(self, deadline: float) -> int:
         """Waits until the replica has all commits, and returns the id of its last transaction."""
         with self._lock:
             self._is_wanted = True
             self._launch()
-        poll(self._listens, min(deadline, time.time() + START_S), 0.005)
         if self._is_disabled:
-            self._control("start", deadline=deadline)
+            self._control("start", deadline)
             self._is_disabled = False
-        answer = eventually(lambda: self._control("sync", "-wait", deadline=deadline), min(deadline, time.time() + START_S))
-        return int(json.loads(answer)["txid"])
+        return eventually(lambda: self._sync(deadline), min(deadline, time.time() + START_S))
 
     def stop(self, deadline: float, is_killed: bool = False) -> None:
         with self._lock:
@@ -76,7 +84,7 @@ class Litestream:
                 process.wait(time_left(deadline))
 
     def disable(self, deadline: float) -> None:
-        self._control("stop", deadline=deadline)
+        self._control("stop", deadline)
         self._is_disabled = True
 
     def run_alone(self, words: list[str], deadline: float) -> None:
@@ -96,14 +104,24 @@ class Litestream:
         (path / "point").write_text(point)
         return f"litestream sync -wait, at transaction {txid:x}; restored with {point or 'no option'}"
 
-    def _control(self, *words: str, deadline: float) -> str:
-        command = ["litestream", *words, "-socket", self._socket, self._database.path]
-        return tools.finish(self._machine.start(command, stderr=subprocess.STDOUT), "litestream", deadline)
+    def _control(self, word: str, deadline: float) -> None:
+        command = ["litestream", word, "-socket", self._socket, self._database.path]
+        tools.finish(self._machine.start(command, stderr=subprocess.STDOUT), "litestream", deadline)
 
-    def _listens(self) -> bool:
-        with socket.socket(socket.AF_UNIX) as probe:
-            probe.setblocking(False)
-            return probe.connect_ex(self._socket) == 0
+    def _sync(self, deadline: float) -> int:
+        """Sends the request of `litestream sync -wait`. A start of that program takes longer than all else in a backup."""
+        try:
+            with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:
+                connection.sock = socket.socket(socket.AF_UNIX)
+                connection.sock.settimeout(time_left(deadline))
+                connection.sock.connect(self._socket)
+                connection.request("POST", "/sync", json.dumps({"path": self._database.path, "wait": True}))
+                response = connection.getresponse()
+                text = response.read().decode(errors="replace")
+        except (OSError, http.client.HTTPException) as error:
+            raise Refused(f"Litestream does not answer: {error}") from error
+        require(response.status == http.client.OK, text)
+        return int(json.loads(text)["txid"])
 
     def _launch(self) -> None:
         if self._is_wanted and not self._is_retired and (self._process is None or self._process.poll() is not None):

@@ -23,7 +23,7 @@ OF_LITESTREAM = {"intervals": ["short", "default"], "retention": ["default", "sh
 TUNING = {
     "backup": ["litestream"] * HAS_LITESTREAM + [".backup", ".dump", "VACUUM INTO", ".dump"],
     "dump_option": ["none", "--preserve-rowids", "--newlines"], "restore_by": ["copy", ".restore"],
-    "native_during_backup": ["waits", "goes on"], "connections": ["kept", "brief"], "changes": ["dense", "sparse"],
+    "native_during_backup": ["waits", "goes on"], "connections": ["kept", "brief"], "changes": ["dense", "dense", "sparse"],
     **OF_FILE, **OF_CONNECTION, **(OF_LITESTREAM if HAS_LITESTREAM else {})}
 # The commands of Litestream for which its service is stopped, and all that an operator does with it.
 ALONE = {"litestream-once": ["replicate", "-once"], "litestream-snapshot": ["replicate", "-once", "-force-snapshot"],
