@@ -20,7 +20,8 @@ FINDINGS = [
     Finding("barman", "is not listed after the power went", POWER, "backup-tools.md#barman-info-not-synced"),
     *(Finding(tool, "return of the server to older files.*could not locate (required|a valid) checkpoint record",
               ["server returns to older files"], f"backup-tools.md#{tool}-other-history") for tool in ("pgbackrest", "barman")),
-    Finding("sqlite-dump", "exits with 0 although the disk was full", ["disk full at a file's end", "disk full"], "sqlite.md#dump-full-disk"),
+    Finding("sqlite-dump", "exits with 0 although the disk was full", ["disk full at a file's end", "disk full"],
+            "sqlite.md#dump-full-disk"),
     # No fault is needed, so the defect shows in whatever situation a plan has reached.
     Finding("litestream", "missing from index|nonsequential page numbers|disk image is malformed",
             ["under load", "latest state", "backup tool killed", "disk full at a file's end", "backup paused", "two backups at once"],

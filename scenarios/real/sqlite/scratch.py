@@ -64,9 +64,10 @@ class Litestream:
     """It replicates `db` to the folder `replica`. The arguments are further settings of the database and of the program."""
 
     def __init__(self, of_database: dict[str, object] | None = None, of_program: dict[str, object] | None = None) -> None:
-        database = {"path": os.path.abspath("db"), "replica": {"path": os.path.abspath("replica")}, **(of_database or {})}
+        database: dict[str, object] = {"path": os.path.abspath("db"), "replica": {"path": os.path.abspath("replica")}}
+        program: dict[str, object] = {"socket": {"enabled": True, "path": os.path.abspath("socket")}}
         with open("litestream.yml", "w") as file:
-            json.dump({"socket": {"enabled": True, "path": os.path.abspath("socket")}, "dbs": [database], **(of_program or {})}, file)
+            json.dump({**program, **(of_program or {}), "dbs": [database | (of_database or {})]}, file)
         self.start()
         await_file("replica/ltx/9/*.ltx")  # A first snapshot that came later would repair the replica.
 
