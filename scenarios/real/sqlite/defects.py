@@ -47,12 +47,24 @@ def lost_while_disabled(control: bool) -> Outcome:
     return sql(COUNTS), from_replica(COUNTS)
 
 
+def sync_drops_lock(control: bool) -> Outcome:
+    """`litestream sync` comes right after the start, and Litestream runs throughout. In the control it opens the file by itself."""
+    sql(TWO_TABLES)
+    keep_connection()
+    litestream = Litestream({"monitor-interval": "3s"}, syncs_at_once=not control)
+    sql(*["INSERT INTO b VALUES (1)"] * 5)
+    litestream.sync()
+    sql("INSERT INTO a VALUES (1)", "PRAGMA wal_checkpoint", "INSERT INTO b VALUES (1)")
+    litestream.sync()
+    return sql(COUNTS), from_replica(COUNTS)
+
+
 def checkpoint_race(control: bool) -> Outcome:
     """A client commits while Litestream makes checkpoints. In the control it makes none."""
     sql(TWO_TABLES)
     keep_connection()
     litestream = Litestream({"monitor-interval": "10ms", "min-checkpoint-page-count": 10**6 if control else 20})
-    for _ in range(40):
+    for _ in range(15):
         writer = start("sqlite3", "db", ".timeout 10000", *["INSERT INTO a VALUES (zeroblob(5000))", ".shell sleep 0.002"] * 50)
         if writer.wait() != 0:
             raise Failed("the client can't write")
@@ -67,7 +79,7 @@ def snapshot_is_ahead(control: bool) -> Outcome:
     """Litestream takes a snapshot while the WAL has a commit that it has not replicated. The control commits only afterwards."""
     sql(TWO_TABLES)
     keep_connection()
-    litestream = Litestream({"monitor-interval": "1h"}, {"snapshot": {"interval": "3s"}})
+    litestream = Litestream({"monitor-interval": "1h"}, {"snapshot": {"interval": "3s"}}, syncs_at_once=True)
     time.sleep(3.2 - time.time() % 3)  # Snapshots come at multiples of their interval.
     sql("INSERT INTO a VALUES (1)")
     expected, txid = sql(COUNTS), f"{litestream.sync():016x}"
@@ -123,8 +135,8 @@ def dump_while_locked(control: bool) -> Outcome:
 
 
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {defect.__name__.replace("_", "-"): defect for defect in (
-    lost_while_stopped, lost_while_disabled, checkpoint_race, snapshot_is_ahead, dump_infinity, dump_tiny_real, dump_line_ends,
-    dump_dropped_sequence, dump_full_disk, dump_while_locked)}
+    lost_while_stopped, lost_while_disabled, sync_drops_lock, checkpoint_race, snapshot_is_ahead, dump_infinity, dump_tiny_real,
+    dump_line_ends, dump_dropped_sequence, dump_full_disk, dump_while_locked)}
 
 
 def main() -> int:

@@ -61,19 +61,23 @@ def keep_connection(statement: str = "SELECT 1 FROM sqlite_schema;") -> None:
 
 
 class Litestream:
-    """It replicates `db` to the folder `replica`. The arguments are further settings of the database and of the program."""
+    """It replicates `db` to the folder `replica`. The dictionaries are further settings of the database and of the program."""
 
-    def __init__(self, of_database: dict[str, object] | None = None, of_program: dict[str, object] | None = None) -> None:
+    def __init__(self, of_database: dict[str, object] | None = None, of_program: dict[str, object] | None = None,
+                 syncs_at_once: bool = False) -> None:
         database: dict[str, object] = {"path": os.path.abspath("db"), "replica": {"path": os.path.abspath("replica")}}
         program: dict[str, object] = {"socket": {"enabled": True, "path": os.path.abspath("socket")}}
         with open("litestream.yml", "w") as file:
             json.dump({**program, **(of_program or {}), "dbs": [database | (of_database or {})]}, file)
-        self.start()
+        self.start() if syncs_at_once else self._launch()
         await_file("replica/ltx/9/*.ltx")  # A first snapshot that came later would repair the replica.
 
     def start(self) -> None:
-        self.process = start("litestream", "replicate", "-config", "litestream.yml")
+        self._launch()
         self.sync()
+
+    def _launch(self) -> None:
+        self.process = start("litestream", "replicate", "-config", "litestream.yml")
 
     def stop(self) -> None:
         self.process.terminate()
