@@ -77,6 +77,17 @@ bool HasStepsInOrder(const plan::Plan& plan, const Patterns& wanted) {
   return found == wanted.size();
 }
 
+// A workload that names no commands has the driver's fixed mix.
+bool SendsCommands(const plan::Plan& plan, const std::vector<std::string>& names) {
+  return std::ranges::all_of(names, [&plan](const std::string& name) {
+    return std::ranges::any_of(plan.steps(), [&name](const plan::Step& step) {
+      const auto& commands = step.workload().commands();
+      return step.workload().kind() == plan::Workload::OWN_COMMANDS &&
+             (commands.empty() || std::ranges::count(commands, name) > 0);
+    });
+  });
+}
+
 bool ClauseHolds(const nlohmann::json& clause, const check::Violation& violation, const plan::Plan& plan) {
   const auto is_its_code = [&violation](const std::string& code) {
     return code == violation.code || code == violation.checker + ".*";
@@ -86,7 +97,8 @@ bool ClauseHolds(const nlohmann::json& clause, const check::Violation& violation
          ContainsPatterns(violation, clause.value("contains", Patterns())) &&
          HasDifferences(violation.differences, clause) &&
          HasSettings(plan, clause.value("settings", NamedPatterns())) &&
-         HasStepsInOrder(plan, clause.value("steps", Patterns()));
+         HasStepsInOrder(plan, clause.value("steps", Patterns())) &&
+         SendsCommands(plan, clause.value("commands", Patterns()));
 }
 
 }  // namespace

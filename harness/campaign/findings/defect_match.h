@@ -10,6 +10,7 @@
 //   "first_difference": {...}  the first one has them
 //   "settings": {NAME: WHOLE}  the plan has these settings
 //   "steps": [WHOLE...]        the plan has these steps in this order: "procedure NAME", "power-loss" or "restore"
+//   "commands": [NAME...]      the plan's workloads can send each of these native commands
 //
 // A PATTERN is a regular expression for a part of a value, and a WHOLE is one for all of it. They see the words of the
 // system and its driver, and never a summary or evidence.

@@ -40,6 +40,19 @@ TEST(FindingTextTest, OnlyADefectOfTheSameSystemCodeAndFactsIsNamed) {
   EXPECT_TRUE(ResembledDefects(FailedRestoreIn("etcd", "bad hash"), kTables).empty());
 }
 
+TEST(FindingTextTest, ADefectThatNeedsACommandIsNamedOnlyIfThePlanCanSendIt) {
+  constexpr char kTables[] = R"([[{"name": "a", "system": "kv", "matches": [{"commands": ["import"]}]}]])";
+  Finding finding = FailedRestoreIn("kv", "any");
+  EXPECT_TRUE(ResembledDefects(finding, kTables).empty());
+  plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
+  workload->set_kind(plan::Workload::OWN_COMMANDS);
+  EXPECT_EQ(ResembledDefects(finding, kTables).size(), 1u);
+  workload->add_commands("insert");
+  EXPECT_TRUE(ResembledDefects(finding, kTables).empty());
+  workload->add_commands("import");
+  EXPECT_EQ(ResembledDefects(finding, kTables).size(), 1u);
+}
+
 TEST(FindingTextTest, AKnownDefectDoesNotHideAnotherFindingOfAWorkload) {
   const auto mark_of = [](const std::string& reason) {
     Finding finding = FailedRestoreIn("mongodb", reason);
@@ -65,8 +78,8 @@ TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
 void ExpectValidClause(const nlohmann::json& clause) {
   SCOPED_TRACE(clause.dump());
   for (const auto& condition : clause.items()) {
-    EXPECT_THAT(condition.key(),
-                ::testing::AnyOf("codes", "facts", "contains", "difference", "first_difference", "settings", "steps"));
+    EXPECT_THAT(condition.key(), ::testing::AnyOf("codes", "facts", "contains", "difference", "first_difference",
+                                                  "settings", "steps", "commands"));
     for (const auto& pattern : condition.value()) EXPECT_TRUE(RE2(pattern.get<std::string>()).ok());
   }
   for (const auto& [name, pattern] : clause.value("facts", std::map<std::string, std::string>())) {

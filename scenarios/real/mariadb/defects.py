@@ -87,6 +87,7 @@ EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nU
 IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
 VERSIONING = ["ALTER TABLE t ADD SYSTEM VERSIONING", "SET system_versioning_alter_history = KEEP"]
+UNVERSIONED = [*VERSIONING, "ALTER TABLE t ADD n int WITHOUT SYSTEM VERSIONING"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
@@ -98,6 +99,12 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
         ["CREATE SEQUENCE q", "UPDATE t SET name = NEXTVAL(q) WHERE id = 1", "UPDATE t SET name = 'x' WHERE id = 2"],
         ["CREATE SEQUENCE q", "UPDATE t SET name = 1 WHERE id = 1", "UPDATE t SET name = 'x' WHERE id = 2"], "--gtid-strict-mode"),
     "dump-row-too-large": before_dump([TEN_BLOBS, "ALTER TABLE w ADD more blob FIRST"], [TEN_BLOBS], "SELECT COUNT(*) FROM w"),
+    "dump-sequence-default": before_dump(["CREATE SEQUENCE q", "ALTER TABLE t ADD n bigint DEFAULT (NEXTVAL(q))"],
+                                         ["CREATE SEQUENCE q", "ALTER TABLE t ADD n bigint"], "SELECT COUNT(*) FROM t"),
+    "dump-unversioned-column": before_dump([*UNVERSIONED, "ALTER TABLE t DROP SYSTEM VERSIONING"], UNVERSIONED,
+                                           "SHOW COLUMNS FROM t LIKE 'n'"),
+    "dump-rounds-float": before_dump(["ALTER TABLE t ADD n float", "UPDATE t SET n = 16777215"],
+                                     ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
 }
 
 

@@ -79,7 +79,7 @@ ROWS = f"""SELECT CONCAT('CHECK TABLE ', name, ' EXTENDED; SELECT ', QUOTE(name)
   IF(versioned, CONCAT(', row_start, row_end FROM ', name, ' FOR SYSTEM_TIME ALL;'), CONCAT(' FROM ', name, ';')))\n{OF_TABLES}"""
 DEFINITIONS = f"SELECT CONCAT('SELECT ', QUOTE(name), '; SHOW CREATE TABLE ', name, ';')\n{OF_TABLES}"
 # Each line of a definition gets the name of its table.
-BY_LINE = r"""awk '/^`/ { t = $0; next } { gsub(/ AUTO_INCREMENT=[0-9]+/, ""); gsub(/,?\\n/, "\n" t " "); print t, $0 }' | """
+BY_LINE = r"""awk '/^`/ { t = $0; next } { gsub(/@ignored@/, ""); gsub(/,?\\n/, "\n" t " "); print t, $0 }' | """
 OF_DATABASES = "FROM information_schema.schemata WHERE schema_name RLIKE '^s[0-9]'"
 BACKUP_HOLDS = [pb.ScriptLines.Hold("BACKUP STAGE START", moment="before it copies files"),
                 pb.ScriptLines.Hold("BACKUP STAGE BLOCK_DDL", moment="after it has copied InnoDB's files, and before it blocks DDL")]
@@ -150,7 +150,8 @@ class Script:
             head, tail = sql.replace("SELECT ", "SELECT @s, ", 1).split("%s")
             queries[sql.split("'")[1]] = f"SELECT CONCAT('SET @s = ', QUOTE(schema_name), '; ', \"{head}@s{tail};\")\n{OF_DATABASES}"
         require(kind in queries, f"a script can't compare each {kind}")
-        return _filled(CONTENT, query=queries[kind], filter=BY_LINE * (queries[kind] == DEFINITIONS))
+        ignored = " AUTO_INCREMENT=[0-9]+" + "| (CHARACTER SET|COLLATE) [a-z0-9_]+" * self._product.is_mysql
+        return _filled(CONTENT, query=queries[kind], filter=BY_LINE * (queries[kind] == DEFINITIONS), ignored=ignored)
 
     def _physical(self) -> str:
         if self._product.is_mysql:

@@ -18,6 +18,8 @@ ESCAPES = str.maketrans({"\n": r"\n", "\r": r"\r", "\t": r"\t"})
 NAME = r"`(?:[^`]|``)+`"
 # SHOW CREATE TABLE has the counter, and in a comment the options of an earlier engine.
 NO_DEFINITION = r" AUTO_INCREMENT=\d+| /\* `[^*]*\*/"
+# MySQL spells a column's collation out or not, depending on how it was made. The collation in effect is compared instead.
+CHARACTER_SETS = r" (CHARACTER SET|COLLATE) \w+|\b_(utf8mb[34]|latin1)(?=\\?')"
 BINARY_TYPE = r"\w*(blob|binary)|bit|geometry\w*|(multi)?(point|linestring|polygon)"
 # Each of these queries returns kind, name and value. The parameter is the database.
 PROGRAMS = [
@@ -127,7 +129,9 @@ class Table:
     def parts(self) -> list[Object]:
         parent = f"table {self.name}"
         objects = [Object("table", self.name), Object("options", "", parent, short(self.options))]
-        objects += [Object("column", shown(column[1:-1]), parent, short(f"number {number}, {text}"))
+        collations = {quoted(name): collation for name, _, collation, *_ in query(self._connection, f"SHOW FULL COLUMNS FROM {self.sql}")}
+        objects += [Object("column", shown(column[1:-1]), parent,
+                           short(f"number {number}, {re.sub(CHARACTER_SETS, '', text)} {collations.get(column) or ''}"))
                     for number, (column, text) in enumerate(self._columns.items(), 1)]
         for line in self._lines:
             if not line.startswith("`"):
