@@ -112,8 +112,9 @@ class Backups:
     def _set(self, moves: bool, hold: str = "") -> None:
         with self._changed:
             self._moves, self._hold = moves, hold
-            self._changed.notify_all()
             self._changed.wait_for(lambda: not moves or self._commands == 0, TURN_S_MAX)
+            self._spaces.backup_point = hold.rpartition(" ")[2]
+            self._changed.notify_all()
 
     def _step_through(self, server: Connection, target: Path, chance: float) -> list[str]:
         """The later points of a function are mostly those of a loop, and get less weight."""

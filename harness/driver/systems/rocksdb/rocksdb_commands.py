@@ -50,6 +50,9 @@ FAMILIES = {
     "WAL": "put flush-wal sync-wal flush flush-all set-db-options idle",
     "two-phase commit": "prepare commit rollback flush flush-all idle",
 }
+# With WRITE_PREPARED, transaction_db.h allows range deletions only in a special kind of batch.
+POLICIES = {"two-phase commit": "write-committed|write-prepared",
+            **dict.fromkeys(["range deletions", "export and import"], "none|write-committed")}
 # These are made of several steps, of which a backup may have the first ones.
 IN_STEPS = {"copy", "clip"}
 # These change the data without the WAL.
@@ -63,7 +66,7 @@ PROCEDURES = {"reopen": ["reopen"], "flush": ["flush-all"], "spare-backup": ["sp
 
 
 def families(has_clip: bool) -> list[pb.Description.Family]:
-    needs = {"two-phase commit": [pb.Description.Needs(tuning={"transactions": "write-committed|write-prepared"})]}
+    needs = {name: [pb.Description.Needs(tuning={"transactions": policies})] for name, policies in POLICIES.items()}
     return [pb.Description.Family(name, ["create", "batch", *(one for one in commands.split() if one != "clip" or has_clip)],
                                   needs.get(name, [])) for name, commands in FAMILIES.items()]
 

@@ -61,6 +61,7 @@ def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
 class Spaces:
     def __init__(self, syncs: bool, saves_wal: bool) -> None:
         self.commands_done = 0
+        self.backup_point = ""  # where the running backup stands, if it does
         self.contradictions: list[str] = []
         self._syncs = syncs
         # Without a WAL nothing orders writes with the commands that go straight to the MANIFEST.
@@ -125,7 +126,7 @@ class Spaces:
             if after != before and not self._syncs:
                 space.life = life
             if after != before and prefix in self._moments:
-                self._moments[prefix].append((text, after))
+                self._moments[prefix].append((text + f" (at {self.backup_point})" * bool(self.backup_point), after))
         if verb in NEUTRAL and after != before:
             self._contradict(prefix, f"was changed by {verb}", lines_about(before, after))
         if verb == "copy" and not refusal:

@@ -1,0 +1,196 @@
+// The steps of each defect of RocksDB; defects.sh builds this, and runs it in an empty folder.
+//
+// Where a defect needs a race, the calls of the other thread are made inside a call of the file system. RocksDB holds
+// no lock there, so any thread of an application can do the same.
+
+#include <rocksdb/db.h>
+#include <rocksdb/file_system.h>
+#include <rocksdb/sst_file_writer.h>
+#include <rocksdb/utilities/backup_engine.h>
+#include <rocksdb/utilities/checkpoint.h>
+#include <rocksdb/utilities/transaction_db.h>
+
+#include <filesystem>
+#include <functional>
+#include <iostream>
+#include <map>
+#include <utility>
+
+namespace {
+
+void Check(const rocksdb::Status& status) {
+  if (status.ok()) return;
+  std::cerr << "the steps could not be carried out: " << status.ToString() << std::endl;
+  std::_Exit(2);
+}
+
+std::string PathOf(const std::string& name) { return std::filesystem::current_path() / name; }
+
+void Ingest(rocksdb::DB* db, const std::string& key, const std::string& value) {
+  rocksdb::SstFileWriter file(rocksdb::EnvOptions(), db->GetOptions());
+  Check(file.Open("rows.sst"));
+  Check(file.Put(key, value));
+  Check(file.Finish());
+  Check(db->IngestExternalFile({"rows.sst"}, {}));
+}
+
+// Each of its steps runs once.
+struct Files : rocksdb::FileSystemWrapper {
+  Files() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "Files"; }
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* debug) override {
+    if (before_copy && path.find("/MANIFEST") != std::string::npos) std::exchange(before_copy, nullptr)();
+    return target()->NewSequentialFile(path, options, file, debug);
+  }
+  rocksdb::IOStatus GetChildren(const std::string& path, const rocksdb::IOOptions& options,
+                                std::vector<std::string>* names, rocksdb::IODebugContext* debug) override {
+    if (before_listing) std::exchange(before_listing, nullptr)();
+    return target()->GetChildren(path, options, names, debug);
+  }
+
+  std::function<void()> before_copy;
+  std::function<void()> before_listing;
+};
+
+// The program ends with its databases open.
+struct Database {
+  explicit Database(const std::string& name, rocksdb::Options given = {}) : options(std::move(given)) {
+    options.create_if_missing = true;
+    options.env = rocksdb::NewCompositeEnv(files).release();
+    std::vector<std::string> names = {"default"};
+    if (std::filesystem::exists(name)) Check(rocksdb::DB::ListColumnFamilies(options, PathOf(name), &names));
+    std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
+    descriptors.reserve(names.size());
+    for (const std::string& family : names) descriptors.emplace_back(family, options);
+#if ROCKSDB_MAJOR >= 10
+    std::unique_ptr<rocksdb::DB> opened;
+    Check(rocksdb::DB::Open(options, PathOf(name), descriptors, &families, &opened));
+    db = opened.release();
+#else
+    Check(rocksdb::DB::Open(options, PathOf(name), descriptors, &families, &db));
+#endif
+  }
+
+  std::string Rows() const {
+    std::string text;
+    for (rocksdb::ColumnFamilyHandle* family : families) {
+      const std::unique_ptr<rocksdb::Iterator> row(db->NewIterator(rocksdb::ReadOptions(), family));
+      for (row->SeekToFirst(); row->Valid(); row->Next()) text += family->GetName() + ":" + row->key().ToString() + " ";
+      if (!row->status().ok()) text += row->status().ToString() + " ";
+    }
+    return text;
+  }
+
+  // Creates a column family, and writes one batch to it and to the default one.
+  void CreateAndWrite() {
+    Check(db->CreateColumnFamily(options, "new", &families.emplace_back()));
+    rocksdb::WriteBatch batch;
+    Check(batch.Put(families.back(), "debit", "1"));
+    Check(batch.Put("credit", "1"));
+    Check(db->Write({}, &batch));
+  }
+
+  void IngestAndWrite() {
+    Ingest(db, "ingested", "1");
+    Check(db->Put({}, "ingestion-is-done", "1"));
+  }
+
+  rocksdb::Checkpoint* Checkpoint() const {
+    rocksdb::Checkpoint* checkpoint = nullptr;
+    Check(rocksdb::Checkpoint::Create(db, &checkpoint));
+    return checkpoint;
+  }
+
+  const std::shared_ptr<Files> files = std::make_shared<Files>();
+  rocksdb::Options options;
+  rocksdb::DB* db = nullptr;
+  std::vector<rocksdb::ColumnFamilyHandle*> families;
+};
+
+bool IsNeither(const std::string& before, const std::string& after, const std::string& found) {
+  std::cout << "before: " << before << "\nafter:  " << after << "\nfound:  " << found << std::endl;
+  return found != before && found != after;
+}
+
+// The control does not flush, so that the WAL is not empty.
+bool EmptyWalIsCopiedLate(bool control, void (Database::*steps)()) {
+  Database live("live");
+  Check(live.db->Put({}, "first", "1"));
+  const std::string before = live.Rows();
+  rocksdb::BackupEngine* engine = nullptr;
+  Check(rocksdb::BackupEngine::Open(rocksdb::BackupEngineOptions(PathOf("backups")), live.options.env, &engine));
+  live.files->before_copy = [&] { (live.*steps)(); };
+  Check(engine->CreateNewBackup(live.db, /*flush_before_backup=*/!control));
+  Check(engine->VerifyBackup(1, /*verify_with_checksum=*/true));
+  Check(engine->RestoreDBFromLatestBackup(PathOf("restored"), PathOf("restored")));
+  return IsNeither(before, live.Rows(), Database("restored").Rows());
+}
+
+// Without recycling, new versions measure the WAL a little earlier, where they call no file system. The control takes
+// the steps after the WAL was measured.
+bool WalIsMeasuredLate(bool control) {
+  rocksdb::Options options;
+  options.recycle_log_file_num = 1;
+  Database live("live", options);
+  Check(live.db->Put({}, "first", "1"));
+  const std::string before = live.Rows();
+  (control ? live.files->before_copy : live.files->before_listing) = [&] { live.CreateAndWrite(); };
+  Check(live.Checkpoint()->CreateCheckpoint(PathOf("checkpoint"), /*log_size_for_flush=*/UINT64_MAX));
+  return IsNeither(before, live.Rows(), Database("checkpoint").Rows());
+}
+
+// The control has no blob files.
+bool ExportLacksBlobs(bool control) {
+  rocksdb::Options options;
+  options.enable_blob_files = !control;
+  Database live("live", options);
+  Check(live.db->Put({}, "key", "value"));
+  rocksdb::ExportImportFilesMetaData* files = nullptr;
+  Check(live.Checkpoint()->ExportColumnFamily(live.families.front(), PathOf("export"), &files));
+  Database other("other", options);
+  Check(other.db->CreateColumnFamilyWithImport(options, "copy", {}, *files, &other.families.emplace_back()));
+  std::cout << "expected: copy:key\nfound:    " << other.Rows() << std::endl;
+  return other.Rows() != "copy:key ";
+}
+
+// The control has the default policy, WRITE_COMMITTED.
+bool IngestionIsHidden(bool control) {
+  rocksdb::Options options;
+  options.create_if_missing = true;
+  rocksdb::TransactionDBOptions policy;
+  if (!control) policy.write_policy = rocksdb::WRITE_PREPARED;
+  rocksdb::TransactionDB* db = nullptr;
+  Check(rocksdb::TransactionDB::Open(options, policy, PathOf("live"), &db));
+  Check(db->Put({}, "key", "old"));
+  rocksdb::Transaction* const transaction = db->BeginTransaction({});
+  Check(transaction->SetName("unrelated"));
+  Check(transaction->Put("other", "1"));
+  Check(transaction->Prepare());
+  Ingest(db, "key", "new");
+  std::string found;
+  Check(db->Get({}, "key", &found));
+  std::cout << "expected: new\nfound:    " << found << std::endl;
+  return found != "new";
+}
+
+}  // namespace
+
+int main(int count, char** arguments) {
+  const std::map<std::string, std::function<bool(bool)>> defects = {
+      {"empty-wal", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::CreateAndWrite); }},
+      {"empty-wal-ingestion", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::IngestAndWrite); }},
+      {"wal-measured-late", WalIsMeasuredLate},
+      {"export-lacks-blobs", ExportLacksBlobs},
+      {"ingestion-is-hidden", IngestionIsHidden}};
+  if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
+      (count == 3 && std::string(arguments[2]) != "--control")) {
+    std::cerr << "usage: defects.sh DEFECT [--control], where DEFECT is one of:";
+    for (const auto& defect : defects) std::cerr << " " << defect.first;
+    std::cerr << std::endl;
+    return 2;
+  }
+  std::cout << "RocksDB " << rocksdb::GetRocksVersionAsString() << std::endl;
+  std::_Exit(defects.at(arguments[1])(count == 3) ? 1 : 0);
+}
