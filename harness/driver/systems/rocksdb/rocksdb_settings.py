@@ -75,8 +75,9 @@ class Installation:
         if settings["durability"] == "no-wal":
             settings.update(atomic_flush="true", flush="yes", recycle_log_file_num="default")
         if settings["backup"] == "engine-without-wal":
-            settings.update({"flush": "yes", "track_and_verify_wals": "default"},
-                            **{} if self.since(11, 8) else {"atomic_flush": "true"})
+            settings.update(flush="yes", track_and_verify_wals="default", track_and_verify_wals_in_manifest="default")
+            if not self.since(11, 8):  # Newer versions flush atomically for the backup alone.
+                settings["atomic_flush"] = "true"
         if settings["atomic_flush"] == "true" or settings["transactions"] != "none":
             settings["write-path"] = settings["write-path"].replace("pipelined", "default")
         return settings
