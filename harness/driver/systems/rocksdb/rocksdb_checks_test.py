@@ -1,0 +1,137 @@
+#!/usr/bin/python3
+"""The checks of rocksdb_spaces.py reject what they should, and a backup really stands still at its points."""
+from __future__ import annotations
+
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+
+from holdfast_sdk import Refused
+from holdfast_sdk import messages as pb
+from holdfast_sdk.polling import eventually
+from rocksdb_client import Connection, Content, Ended
+from rocksdb_settings import SERVER
+from rocksdb_spaces import Moments, Spaces
+
+NOTHING: Content = {}
+FAMILY = {"family: s1.f": "exists"}
+HALF = {"row: default:s1.k": "1"}
+WHOLE = {**FAMILY, **HALF, "row: s1.f:s1.k": "1"}
+
+
+class Scripted(Connection):
+    """A server that holds whatever the test says."""
+
+    def __init__(self) -> None:
+        self.life = "first"
+        self.content: Content = {}
+        self.after_command: Content | None = None  # None: it ends during the command.
+
+    def ask(self, command: str) -> list[str]:
+        if command in ("life", "persist"):
+            return [self.life]
+        if command.startswith("dump"):
+            return [f"{key} = {value}" for key, value in self.content.items()]
+        if self.after_command is None:
+            raise Ended("it has ended")
+        self.content = self.after_command
+        return []
+
+
+class Checks(unittest.TestCase):
+    def begin(self, syncs: bool = True, saves_wal: bool = True) -> None:
+        self.server, self.spaces = Scripted(), Spaces(syncs, saves_wal)
+
+    def send(self, text: str, after: Content | None) -> None:
+        self.server.after_command = after
+        self.spaces.run(self.server, "s1.", "", text)
+
+    def complaint(self) -> str:
+        return "".join(self.spaces.contradictions[:1])
+
+    def restore(self, moments: dict[str, Moments], content: Content) -> str:
+        self.begin()
+        self.server.content = content
+        self.spaces.check_restore(self.server, moments)
+        return self.complaint()
+
+    def back_up_a_new_family(self) -> dict[str, Moments]:
+        with self.spaces.saving("first") as moments:
+            self.send("create s1.f", FAMILY)
+            self.send("write", WHOLE)
+        self.send("write", FAMILY | HALF)
+        return moments
+
+    def test_a_restore_has_a_state_of_its_backup(self) -> None:
+        self.begin()
+        moments = self.back_up_a_new_family()
+        for content in (NOTHING, FAMILY, WHOLE):
+            self.assertEqual(self.restore(moments, content), "")
+        self.assertIn("is restored without a command create", self.restore(moments, HALF))
+        self.assertIn("is restored", self.restore(moments, FAMILY | HALF))
+
+    def test_a_backup_without_a_wal_owes_no_order(self) -> None:
+        self.begin(saves_wal=False)
+        self.assertEqual(self.restore(self.back_up_a_new_family(), HALF), "")
+
+    def test_a_compaction_changes_nothing(self) -> None:
+        self.begin()
+        self.send("write", WHOLE)
+        self.send("compact", WHOLE)
+        self.assertEqual(self.complaint(), "")
+        self.send("compact", FAMILY)
+        self.assertIn("was changed by compact", self.complaint())
+
+    def test_an_import_has_all_rows(self) -> None:
+        for rows, is_right in (({"row: s1.g:s1.k": "1"}, True), (NOTHING, False)):
+            self.begin()
+            self.send("write", WHOLE)
+            self.send("copy s1.f s1.g", WHOLE | rows)
+            self.assertEqual("imported family that differs" not in self.complaint(), is_right)
+
+    def test_a_crash_takes_only_what_was_not_synced(self) -> None:
+        for syncs, persists, life, may_be_lost in ((True, False, "second", False), (False, True, "second", False),
+                                                   (False, False, "first", False), (False, False, "second", True)):
+            self.begin(syncs)
+            self.send("write", WHOLE)
+            self.spaces.read(self.server, "s1.", persists)
+            self.server.life, self.server.content = life, {}
+            self.spaces.read(self.server, "s1.")
+            self.assertEqual("has changed without a command" not in self.complaint(), may_be_lost)
+
+    def test_a_command_without_a_reply_may_have_taken_effect(self) -> None:
+        self.begin()
+        self.assertRaises(Refused, self.send, "write", None)
+        self.server.content = WHOLE
+        self.spaces.read(self.server, "s1.")
+        self.assertEqual(self.complaint(), "")
+
+
+class Points(unittest.TestCase):
+    def serve(self, directory: str) -> Callable[[str], list[str]]:
+        reserved = self.enterContext(socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        place = pb.Place(host="127.0.0.1", ports={"client": reserved.getsockname()[1]})
+        server = self.enterContext(subprocess.Popen(
+            [SERVER, f"--dir={directory}", "--host=127.0.0.1", f"--port={place.ports['client']}", "--backup=checkpoint"]))
+        self.addCleanup(server.kill)
+        deadline = time.time() + 600
+        return self.enterContext(eventually(lambda: Connection(place, deadline), deadline)).ask
+
+    def test_a_checkpoint_has_the_writes_of_early_points_only(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        ask = self.serve(folder)
+        ask("write put default s.first 1")
+        for point, key in (("DisableFileDeletions#1", "s.early"), ("EnableFileDeletions#1", "s.late")):
+            self.assertEqual(ask(f"backup {folder}/copy {point}"), [point])
+            ask(f"write put default {key} 1")
+        self.assertEqual(ask(f"backup {folder}/copy end"), ["end"])
+        self.assertEqual(self.serve(folder + "/copy")("dump s."), ["row: default:s.early = 1", "row: default:s.first = 1"])
+
+
+if __name__ == "__main__":
+    unittest.main()
