@@ -124,7 +124,7 @@ add_test(NAME recipes_wrong COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:hol
 set_tests_properties(recipes_wrong PROPERTIES LABELS nightly TIMEOUT 10800 SKIP_RETURN_CODE 77)
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb
-    valkey-files:valkey)
+    valkey-files:valkey ldb backup-engine:rocksdb-11)
   string(REGEX MATCH "^[^:]+" recipe ${entry})
   string(REGEX MATCH "[^:]+$" folder ${entry})
   add_test(NAME recipe_${recipe}_long COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:holdfast> right "--only=^${recipe}$"
@@ -179,7 +179,7 @@ set_tests_properties(real_defect_tables PROPERTIES LABELS unit TIMEOUT 60)
 # Every driver with clients alone, where a finding is most likely the driver's mistake. After the colon stands the folder into which
 # ./dev installs a version that Debian lacks.
 set(systems ${PROJECT_SOURCE_DIR}/build/systems)
-foreach(entry etcd mariadb nats postgres redis mongodb:mongodb postgres:postgres-18 redis:redis-8 valkey:valkey)
+foreach(entry etcd mariadb nats postgres redis rocksdb mongodb:mongodb postgres:postgres-18 redis:redis-8 valkey:valkey)
   string(REGEX MATCH "^[^:]+" system ${entry})
   string(REGEX MATCH "[^:]+$" name ${entry})
   set(flags --system=${system})
@@ -191,7 +191,7 @@ foreach(entry etcd mariadb nats postgres redis mongodb:mongodb postgres:postgres
 endforeach()
 
 # Known defects show by their scripts, and Holdfast itself still finds those that have a stored plan.
-set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=$<TARGET_FILE:holdfast> --check
+set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=$<TARGET_FILE:holdfast> --check --programs=${systems}/rocksdb-11
   --programs=${systems}/mongodb --programs=${systems}/postgres-18 --programs=${systems}/redis-8 --programs=${systems}/valkey)
 add_test(NAME real_defects COMMAND ${reproduce})
 add_test(NAME real_defects_by_plans COMMAND ${reproduce} --plans)
