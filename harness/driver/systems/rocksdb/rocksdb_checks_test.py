@@ -9,7 +9,7 @@ import time
 import unittest
 from collections.abc import Callable
 
-from holdfast_sdk import Refused
+from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.polling import eventually
 from rocksdb_client import Connection, Content, Ended
@@ -28,7 +28,8 @@ class Scripted(Connection):
     def __init__(self) -> None:
         self.life = "first"
         self.content: Content = {}
-        self.after_command: Content | None = None  # None: it ends during the command.
+        self.after_command: Content | None = None  # None: the command gets no reply.
+        self.silence: Uncertain = Ended("it has ended")
 
     def ask(self, command: str) -> list[str]:
         if command in ("life", "persist"):
@@ -36,7 +37,7 @@ class Scripted(Connection):
         if command.startswith("dump"):
             return [f"{key} = {value}" for key, value in self.content.items()]
         if self.after_command is None:
-            raise Ended("it has ended")
+            raise self.silence
         self.content = self.after_command
         return []
 
@@ -107,6 +108,14 @@ class Checks(unittest.TestCase):
         self.assertRaises(Refused, self.send, "write", None)
         self.server.content = WHOLE
         self.spaces.read(self.server, "s1.")
+        self.assertEqual(self.complaint(), "")
+
+    def test_a_command_that_has_timed_out_may_take_effect_later(self) -> None:
+        self.begin()
+        self.server.silence = Uncertain("no reply")
+        self.assertRaises(Uncertain, self.send, "write", None)
+        for self.server.content in (NOTHING, WHOLE):
+            self.spaces.read(self.server, "s1.")
         self.assertEqual(self.complaint(), "")
 
 

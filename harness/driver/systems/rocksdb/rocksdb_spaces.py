@@ -29,7 +29,7 @@ LINES_SHOWN = 6
 class Space:
     content: Content | None  # None: unknown
     life: str = ""  # of the server in whose memory a part of the content is; empty if all is durable
-    running: str = ""  # the command that is on its way
+    running: str = ""  # the command that is on its way; one that got no reply in time stays so
 
 
 def lines_about(expected: Content, found: Content) -> list[str]:
@@ -92,7 +92,7 @@ class Spaces:
                 space.life = life
             elif found != space.content:
                 self._contradict(prefix, "has changed without a command", lines_about(space.content, found))
-            space.content = found
+            space.content = None if space.running else found
             if persists:
                 space.life = ""
         return found
@@ -114,12 +114,14 @@ class Spaces:
                 notes().command("db", text, name, refused=refusal is not None)
             after = self._dump(server, prefix)
         except Exception as error:
+            is_over = isinstance(error, (Ended, Refused))
             with self._lock:
                 if space.running and verb not in NEUTRAL:
                     space.content = None
                     self._moments.pop(prefix, None)
-                space.running = ""
-            raise Refused(f"{text}: {error}") if isinstance(error, (Ended, Refused)) else error
+                if is_over or verb in NEUTRAL:
+                    space.running = ""
+            raise Refused(f"{text}: {error}") if is_over else error
         with self._lock:
             space.content, space.running = after, ""
             self.commands_done += 1
