@@ -60,7 +60,8 @@ class Server:
 
     def sql(self, *statements: str) -> str:
         """Sends the statements in one session, and returns their results on one line."""
-        return " ".join(run("mariadb", *self.login, "--skip-column-names", "--abort-source-on-error", "--default-character-set=utf8mb4", "d", text=";\n".join(statements)).split())
+        options = ["--skip-column-names", "--abort-source-on-error", "--default-character-set=utf8mb4"]
+        return " ".join(run("mariadb", *self.login, *options, "d", text=";\n".join(statements)).split())
 
     def answer(self, *statements: str) -> str:
         """Returns the results or the error."""

@@ -53,7 +53,7 @@ class Server:
 
     def sql(self, *statements: str) -> str:
         """Sends the statements in one session, and returns their results on one line."""
-        return " ".join(run("mysql", *self.login, "--skip-column-names", "--default-character-set=utf8mb4", text=";\n".join(statements)).split())
+        return " ".join(run("mysql", *self.login, "--skip-column-names", text=";\n".join(statements)).split())
 
     def answer(self, *statements: str) -> str:
         """Returns the results or the error."""

@@ -23,7 +23,8 @@ DAMAGE_CODES = (1034, 1194, 1195, 1712, 1812, 1877, 1932)
 GRAMMAR = Grammar()
 NAMES_MAX = 3  # of each kind
 TRIES = 12
-EXPORT = "FLUSH TABLES {t} FOR EXPORT;; system cp -p $data/{s}/{t}.ibd $shelf/{s}.ibd;; system cp -p $data/{s}/{t}.cfg $shelf/{s}.cfg;; UNLOCK TABLES"
+EXPORT = ("FLUSH TABLES {t} FOR EXPORT;; system cp -p $data/{s}/{t}.ibd $shelf/{s}.ibd;; "
+          "system cp -p $data/{s}/{t}.cfg $shelf/{s}.cfg;; UNLOCK TABLES")
 IMPORT = ("ALTER TABLE {t} DISCARD TABLESPACE;; system cp -p $shelf/{s}.cfg $data/{s}/{t}.cfg;; "
           "system cp -p $shelf/{s}.ibd $data/{s}/{t}.ibd && sync $data/{s}/{t}.ibd;; ALTER TABLE {t} IMPORT TABLESPACE;; "
           "system rm -f $data/{s}/{t}.cfg")
@@ -82,7 +83,8 @@ class Command:
     def _choose_words(self) -> None:
         name, choice = self._cluster.servers.product.name, self._random.choice
         self._words = {"s": self._database, "t": f"t{choice(self._numbers)}", "G": f"g{choice((1, 2))}"}
-        engine = self._expand(choice([templates.INNODB[name], *[templates.OTHER_ENGINES[name]] * (self._cluster.tuning["engines"] == "all")]))
+        engines = [templates.INNODB[name]] + [templates.OTHER_ENGINES[name]] * (self._cluster.tuning["engines"] == "all")
+        engine = self._expand(choice(engines))
         has_key = not re.search("CSV|ARCHIVE", engine) and self._random.random() < 0.8
         self._words |= {"engine": engine, "columns": templates.COLUMNS if has_key else templates.PLAIN_COLUMNS}
         for word, template in templates.WORDS.items():
@@ -94,7 +96,8 @@ class Command:
                 self._words[word] = self._random.choice(fitting)
 
     def _choose(self) -> str:
-        cluster, possible = self._cluster, {}
+        cluster = self._cluster
+        possible: dict[str, str] = {}
         for group, commands in templates.groups(cluster.servers.product).items():
             is_met = all(cluster.tuning[flag] in values.split("|") for flag, values in templates.NEEDS.get(group, {}).items())
             if is_met and (group != "tablespaces" or len(cluster.servers.places) == 1):

@@ -125,7 +125,7 @@ class Script:
         if product.is_mysql:
             more |= {"mysqlx": "OFF", "user": account(), "skip_log_bin": "ON"}
         if self._tuning.get("binlog") == "on" or self._replays or len(self._ports) > 1:
-            more |= {"server_id": n, **product.binlog_options}
+            more |= product.binlog_options | {"server_id": n}
         options = shlex.join(f"--{flag}={value}" for flag, value in (more | settings).items())
         functions = _filled(FUNCTIONS, port=self._ports[1], without_tls=product.without_tls, client=product.client,
                             commands="--loose-commands --loose-system-command " * product.is_mysql, initialize=INITIALIZE[product.name])

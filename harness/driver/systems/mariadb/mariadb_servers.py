@@ -28,8 +28,8 @@ FIRST_STATEMENTS = {
     "mysql": "SET sql_log_bin = OFF;\nCREATE USER root@'%';\nGRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;\n"}
 WITHOUT_SYS = "DROP DATABASE sys;\n"  # Its views are half of the files of a new MariaDB. Users' commands may expect them.
 INITIALIZE = {
-    "mariadb": 'mariadb-install-db --defaults-file="$PWD/server.cnf" --extra-file="$PWD/first.sql" --auth-root-authentication-method=normal '
-               "--skip-test-db --skip-name-resolve --debug-no-sync",
+    "mariadb": 'mariadb-install-db --defaults-file="$PWD/server.cnf" --extra-file="$PWD/first.sql" '
+               "--auth-root-authentication-method=normal --skip-test-db --skip-name-resolve --debug-no-sync",
     "mysql": '"$SERVER" --defaults-file="$PWD/server.cnf" --init-file="$PWD/first.sql" --initialize-insecure --plugin-load= '
              "--innodb-redo-log-capacity=32M"}
 # New nodes get copies of the same files, which takes a fraction of the time. $0 is their place, which other runs may fill meanwhile.
@@ -139,7 +139,8 @@ class Servers:
         # The tools read my.cnf in this folder after the files of /etc.
         home = {"MYSQL_HOME": place.dir} if self.product.is_mysql else {"MARIADB_HOME": place.dir, "MYSQL_HOME": ""}
         return pb.NodeCommand(
-            user=account(), prepare=[pb.Command(["sh", "-c", INSTALL % INITIALIZE[name], new])], command=pb.Command(["sh", "supervisor.sh"]),
+            user=account(), prepare=[pb.Command(["sh", "-c", INSTALL % INITIALIZE[name], new])],
+            command=pb.Command(["sh", "supervisor.sh"]),
             env={"SERVER": self.product.server_path(), "ORDER": self.order(n), "LIVES": f"{self.store}/lives-{n}",
                  "LOG": f"{self.store}/log-{n}"},
             client_env={**home, "MYSQL_HOST": place.host, "MYSQL_TCP_PORT": str(place.ports["sql"]),

@@ -81,7 +81,8 @@ class MariadbDriver(Driver):
             variants=[pb.Description.Variant({"backup": full, "restore_to": "binlog"}), pb.Description.Variant({"backup": "dump"})],
             isolation=[pb.Description.Isolation({"isolation": level}, [LEVELS[level]]) for level in tuning["isolation"]],
             power_loss=[pb.Description.PowerLoss("always", {"sync": "on"}, DURABILITY[product.name])],
-            files=[pb.Description.Files("log", "*#ib_redo*" if product.is_mysql else "*ib_logfile*"), pb.Description.Files("data", "*.ibd")])
+            files=[pb.Description.Files("log", "*#ib_redo*" if product.is_mysql else "*ib_logfile*"),
+                   pb.Description.Files("data", "*.ibd")])
 
     def node(self, call: pb.Node, deadline: float) -> pb.NodeCommand:
         require(call.user_backup is None or len(call.cluster) == 1, "backup commands are tested on one node")

@@ -74,7 +74,8 @@ DEFINITIONS = {
     "set-value": f"UPDATE IGNORE $t SET $c = {VALUES} WHERE $some",
     "generated-column": "ALTER TABLE $t ADD $C int AS (a * 2) <VIRTUAL|STORED> <||INVISIBLE>",
     "alter-column": "ALTER TABLE $t <RENAME COLUMN $c TO $C|ALTER $c SET DEFAULT 1|ALTER $c DROP DEFAULT>",
-    "widen-column": f"ALTER TABLE $t MODIFY <a <int|bigint> NOT NULL DEFAULT 0|b varchar(<100|150>) NOT NULL DEFAULT ''> <|FIRST>{ALGORITHM}",
+    "widen-column": "ALTER TABLE $t MODIFY <a <int|bigint> NOT NULL DEFAULT 0|b varchar(<100|150>) NOT NULL DEFAULT ''> "
+                    f"<|FIRST>{ALGORITHM}",
     "auto-increment": "ALTER TABLE $t MODIFY id int NOT NULL AUTO_INCREMENT;; "
                       "<INSERT INTO $t (a) VALUES (1), (2)|UPDATE $t SET id = 0 ORDER BY id LIMIT 1>",
     "character-set": "ALTER TABLE $t <CONVERT TO|DEFAULT> CHARACTER SET <latin1|utf8mb3|utf8mb4 COLLATE utf8mb4_bin>",
@@ -102,7 +103,8 @@ PARTITIONS = {
     "maintain-partition": "ALTER TABLE $t <TRUNCATE|REBUILD|OPTIMIZE|ANALYZE|REPAIR> PARTITION $p",
     "reorganize-partitions": "ALTER TABLE $t REORGANIZE PARTITION p0, p1 INTO "
                              "(PARTITION p0 VALUES LESS THAN (<1..1999>), PARTITION p1 VALUES LESS THAN (2000))",
-    "exchange-partition": "CREATE TABLE $U LIKE $t;; ALTER TABLE $U REMOVE PARTITIONING;; ALTER TABLE $t EXCHANGE PARTITION $p WITH TABLE $U",
+    "exchange-partition": "CREATE TABLE $U LIKE $t;; ALTER TABLE $U REMOVE PARTITIONING;; "
+                          "ALTER TABLE $t EXCHANGE PARTITION $p WITH TABLE $U",
 }
 GROUPS = {"rows": ROWS, "xa": XA, "tables": TABLES, "storage": STORAGE, "tablespaces": TABLESPACES, "indexes": INDEXES,
           "columns": DEFINITIONS, "programs": PROGRAMS, "partitions": PARTITIONS}
@@ -113,7 +115,8 @@ ONLY_MARIADB = {
     "tables": {"replace-table": "CREATE OR REPLACE TABLE $t <($columns) $engine|LIKE $u>",
                "comment-database": f"ALTER DATABASE $s COMMENT {TEXT}"},
     "storage": {"checkpoint": "SET GLOBAL innodb_log_checkpoint_now = ON"},
-    "indexes": {"hash-index": "ALTER TABLE $t ADD UNIQUE $I (c, id) USING HASH", "ignore-index": "ALTER TABLE $t ALTER INDEX $i <|NOT> IGNORED"},
+    "indexes": {"hash-index": "ALTER TABLE $t ADD UNIQUE $I (c, id) USING HASH",
+                "ignore-index": "ALTER TABLE $t ALTER INDEX $i <|NOT> IGNORED"},
     "columns": {"plugin-type": "ALTER TABLE $t <ADD $C|MODIFY $c> <uuid|inet6|inet4|text COMPRESSED>"},
     "partitions": {"partition-to-table": "ALTER TABLE $t CONVERT PARTITION $p TO TABLE $U",
                    "table-to-partition": "ALTER TABLE $t CONVERT TABLE $u TO PARTITION $P VALUES LESS THAN MAXVALUE"},
