@@ -2,7 +2,7 @@
 """Shows a defect of MariaDB without Holdfast: defects.py DEFECT [--control].
 
 The programs are those in PATH. Servers live in a temporary directory and listen on a socket there; if this script runs as root, it
-becomes the user mysql. With --control, the one step that matters is left out or changed. The exit status is 1 if the defect shows,
+becomes the user mysql. A power loss needs root. With --control, the one step that matters is left out or changed. The exit status is 1 if the defect shows,
 0 if it does not, and 2 if the steps could not be carried out.
 """
 from __future__ import annotations
@@ -14,7 +14,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 
-from scratch_server import Failed, Server, cleanup, restore, run
+from scratch_server import Disk, Failed, Server, cleanup, restore, run
 
 Outcome = tuple[str, str]  # what was expected, and what came out
 
@@ -83,6 +83,19 @@ def before_dump(statements: list[str], instead: list[str], question: str) -> Cal
     return show
 
 
+def partitions_not_synced(control: bool) -> Outcome:
+    """The power goes right after a partitioned table was made and filled. In the control it has no partitions."""
+    disk, server = Disk(), Server("disk/data")
+    run("sync", "--file-system", "disk")
+    server.sql(f"CREATE TABLE t (id int PRIMARY KEY) {'' if control else 'PARTITION BY HASH (id) PARTITIONS 2'}",
+               "INSERT INTO t SELECT seq FROM seq_1_to_1000")
+    expected = server.sql("SELECT COUNT(*) FROM t")
+    server.kill()
+    disk.lose_power()
+    server.start()
+    return expected, server.answer("SELECT COUNT(*) FROM t")
+
+
 EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES"]
 IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
@@ -105,6 +118,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
                                            "SHOW COLUMNS FROM t LIKE 'n'"),
     "dump-rounds-float": before_dump(["ALTER TABLE t ADD n float", "UPDATE t SET n = 16777215"],
                                      ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
+    "partitions-not-synced": partitions_not_synced,
 }
 
 
@@ -120,7 +134,7 @@ def main() -> int:
         if os.geteuid() == 0:
             account = pwd.getpwnam("mysql")
             os.setgid(account.pw_gid)
-            os.setuid(account.pw_uid)
+            os.setresuid(account.pw_uid, account.pw_uid, 0)
         with cleanup:
             os.chdir(cleanup.enter_context(tempfile.TemporaryDirectory()))
             print(run("mariadbd", "--version"))

@@ -2,17 +2,20 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 import select
 import socket
+import struct
 import subprocess
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 cleanup = contextlib.ExitStack()  # It ends the servers.
 OPTIONS = ["--innodb-log-file-size=16M", "--innodb-buffer-pool-size=32M", "--character-set-server=utf8mb4"]
 START_S_MAX = 120
+EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
 
 class Failed(Exception):
@@ -25,6 +28,41 @@ def run(*words: str, text: str = "") -> str:
         lines = done.stderr.splitlines() or [f"{words[0]} has ended with status {done.returncode}"]
         raise Failed(next((line for line in lines if "ERROR" in line), lines[-1]))
     return done.stdout.strip()
+
+
+@contextlib.contextmanager
+def as_root() -> Iterator[None]:
+    """A script that began as root has kept the right to return."""
+    ids = os.getresuid()
+    os.setresuid(0, 0, 0)
+    try:
+        yield
+    finally:
+        os.setresuid(*ids)
+
+
+class Disk:
+    """A real ext4 with default options, in a file, at the folder `disk`."""
+
+    def __init__(self) -> None:
+        os.mkdir("disk")
+        run("mkfs.ext4", "-q", "-E", f"root_owner={os.getuid()}:{os.getgid()}", "disk.image", "400M")
+        self._as_root("mount", "-o", "loop", "disk.image", "disk")
+        cleanup.callback(self._as_root, "umount", "--lazy", "disk")
+
+    def lose_power(self) -> None:
+        """The file system ends at once, and writes neither data nor its journal. REQUIRES: no process uses it."""
+        with as_root():
+            descriptor = os.open("disk", os.O_RDONLY)
+            fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+            os.close(descriptor)
+        self._as_root("umount", "disk")
+        self._as_root("mount", "-o", "loop", "disk.image", "disk")
+
+    @staticmethod
+    def _as_root(*words: str) -> None:
+        with as_root():
+            run(*words)
 
 
 class Server:
