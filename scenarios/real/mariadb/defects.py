@@ -101,6 +101,7 @@ IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && c
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
 VERSIONING = ["ALTER TABLE t ADD SYSTEM VERSIONING", "SET system_versioning_alter_history = KEEP"]
 UNVERSIONED = [*VERSIONING, "ALTER TABLE t ADD n int WITHOUT SYSTEM VERSIONING"]
+VIEWS = ["CREATE VIEW v AS SELECT id FROM t", "CREATE VIEW w AS SELECT id FROM v WITH CHECK OPTION"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
@@ -118,6 +119,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
                                            "SHOW COLUMNS FROM t LIKE 'n'"),
     "dump-rounds-float": before_dump(["ALTER TABLE t ADD n float", "UPDATE t SET n = 16777215"],
                                      ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
+    "dump-check-option": before_dump([*VIEWS, "ALTER ALGORITHM = TEMPTABLE VIEW v AS SELECT id FROM t"], VIEWS, "SELECT COUNT(*) FROM t"),
     "partitions-not-synced": partitions_not_synced,
 }
 

@@ -108,7 +108,7 @@ class Cluster:
         self.gate = Gate()
         self.primary = 1  # 0 while there is none
         self.term = 0
-        self.exported: dict[str, str] = {}  # the definition of the table that each namespace has exported last
+        self.exported: dict[str, str] = {}  # the definitions of the tables that were exported, by their names
         self.is_retired = False  # A restore has replaced the cluster, and its threads must leave the new one alone.
         self._idle: list[tuple[int, socket.socket, Connection]] = []  # connections to the primary, each with its term
         self._operator = threading.Lock()

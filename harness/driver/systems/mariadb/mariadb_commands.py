@@ -23,10 +23,10 @@ DAMAGE_CODES = (1034, 1194, 1195, 1712, 1812, 1877, 1932)
 GRAMMAR = Grammar()
 NAMES_MAX = 3  # of each kind
 TRIES = 12
-EXPORT = ("FLUSH TABLES {t} FOR EXPORT;; system cp -p $data/{s}/{t}.ibd $shelf/{s}.ibd;; "
-          "system cp -p $data/{s}/{t}.cfg $shelf/{s}.cfg;; UNLOCK TABLES")
-IMPORT = ("ALTER TABLE {t} DISCARD TABLESPACE;; system cp -p $shelf/{s}.cfg $data/{s}/{t}.cfg;; "
-          "system cp -p $shelf/{s}.ibd $data/{s}/{t}.ibd && sync $data/{s}/{t}.ibd;; ALTER TABLE {t} IMPORT TABLESPACE;; "
+EXPORT = ("FLUSH TABLES {t} FOR EXPORT;; system cp -p $data/{s}/{t}.ibd $shelf/{shelved}.ibd;; "
+          "system cp -p $data/{s}/{t}.cfg $shelf/{shelved}.cfg;; UNLOCK TABLES")
+IMPORT = ("ALTER TABLE {t} DISCARD TABLESPACE;; system cp -p $shelf/{shelved}.cfg $data/{s}/{t}.cfg;; "
+          "system cp -p $shelf/{shelved}.ibd $data/{s}/{t}.ibd && sync $data/{s}/{t}.ibd;; ALTER TABLE {t} IMPORT TABLESPACE;; "
           "system rm -f $data/{s}/{t}.cfg")
 
 
@@ -51,7 +51,11 @@ class Command:
             table = self._enter()
             statements = self._choose()
             if self._name in templates.TABLESPACES:
-                (self._import if self._name == "import" and self._database in self._cluster.exported else self._export)(table)
+                shelved = [name for name in self._cluster.exported if name.startswith(self._database + ".")]
+                if self._name == "import" and shelved:
+                    self._import(table, table.name if table.name in shelved else self._random.choice(shelved))
+                else:
+                    self._export(table)
             else:
                 self._run(statements)
         except Rejected as error:
@@ -129,17 +133,17 @@ class Command:
         """Keeps the files and the definition of a table for a later import. The manuals allow no import of some tables."""
         is_fit = table.engine == "InnoDB" and not re.search("FULLTEXT|FOREIGN KEY|PARTITION|TABLESPACE", table.definition)
         require(is_fit and self._cluster.tuning["innodb_file_per_table"] == "ON", f"export {table.name}: the table is not fit for it")
-        self._cluster.exported.pop(self._database, None)
-        self._run(EXPORT.format_map(self._words))
-        self._cluster.exported[self._database] = _body(table)
+        self._cluster.exported.pop(table.name, None)
+        self._run(EXPORT.format(**self._words, shelved=table.name))
+        self._cluster.exported[table.name] = _body(table)
 
-    def _import(self, table: Table) -> None:
-        """Replaces the table by the one that was exported last."""
-        body, name = self._cluster.exported[self._database], self._words["t"]
+    def _import(self, table: Table, shelved: str) -> None:
+        """Replaces the table by an exported one."""
+        body, name = self._cluster.exported[shelved], self._words["t"]
         if _body(table) != body:
             self._run(f"DROP TABLE {name};; CREATE TABLE {name} ({body}")
         try:
-            self._run(IMPORT.format_map(self._words))
+            self._run(IMPORT.format(**self._words, shelved=shelved))
         except (Rejected, tools.ToolFailed):
             if "DISCARD" not in self._sent[-1]:
                 self._run(f"system rm -f $data/{self._database}/{name}.ibd $data/{self._database}/{name}.cfg;; DROP TABLE {name}")
