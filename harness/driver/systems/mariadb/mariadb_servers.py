@@ -49,6 +49,8 @@ SHAPING = ("innodb_page_size", "innodb_checksum_algorithm", "innodb_undo_tablesp
 SUPERVISOR = r"""
 # The server inherits this lock, so that the next one waits until a killed one has let go of its files.
 exec 9>>"$LIVES" && flock 9 && echo >&9
+# After a kill, MySQL would take any process with the id in this file for the owner of its socket.
+[ -z "$SOCKET" ] || rm -f "$SOCKET.lock"
 trap 'kill "$(cat server.pid)"; wait; exit 0' TERM
 while :; do
   if [ -d "$ORDER/data" ]; then rm -rf data && cp -a "$ORDER/data" . && find data -exec sync {} + || exit 1; fi
@@ -142,7 +144,7 @@ class Servers:
             user=account(), prepare=[pb.Command(["sh", "-c", INSTALL % INITIALIZE[name], new])],
             command=pb.Command(["sh", "supervisor.sh"]),
             env={"SERVER": self.product.server_path(), "ORDER": self.order(n), "LIVES": f"{self.store}/lives-{n}",
-                 "LOG": f"{self.store}/log-{n}"},
+                 "LOG": f"{self.store}/log-{n}", "SOCKET": USUAL_SOCKET * self._is_sandboxed},
             client_env={**home, "MYSQL_HOST": place.host, "MYSQL_TCP_PORT": str(place.ports["sql"]),
                         **dict.fromkeys(("MYSQL_PWD", "MYSQL_UNIX_PORT", "MYSQL_GROUP_SUFFIX"), "")},
             files={"supervisor.sh": SUPERVISOR, "first.sql": FIRST_STATEMENTS[name] + WITHOUT_SYS * lacks_sys,
