@@ -53,6 +53,16 @@ def import_during_backup(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
+def import_stops_prepare(control: bool) -> Outcome:
+    """A table is made, exported and imported between two backups, and a third one follows. The control does not import it."""
+    server = Server("data")
+    server.back_up("full")
+    server.sql("CREATE TABLE t (id int PRIMARY KEY, name char(1))", "CREATE TABLE u LIKE t", *EXPORT, *IMPORT * (not control))
+    server.back_up("second", "full")
+    server.back_up("third", "second")
+    return compare(server, lambda: restore("full", "second", "third"))
+
+
 def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
@@ -120,6 +130,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "dump-rounds-float": before_dump(["ALTER TABLE t ADD n float", "UPDATE t SET n = 16777215"],
                                      ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
     "dump-check-option": before_dump([*VIEWS, "ALTER ALGORITHM = TEMPTABLE VIEW v AS SELECT id FROM t"], VIEWS, "SELECT COUNT(*) FROM t"),
+    "import-stops-prepare": import_stops_prepare,
     "partitions-not-synced": partitions_not_synced,
 }
 

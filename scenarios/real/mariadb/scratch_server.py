@@ -26,7 +26,7 @@ def run(*words: str, text: str = "") -> str:
     done = subprocess.run(words, input=text, capture_output=True, text=True, errors="replace", check=False)
     if done.returncode != 0:
         lines = done.stderr.splitlines() or [f"{words[0]} has ended with status {done.returncode}"]
-        raise Failed(next((line for line in lines if "ERROR" in line), lines[-1]))
+        raise Failed(next((line for line in lines if "ERROR" in line or "error:" in line), lines[-1]))
     return done.stdout.strip()
 
 

@@ -178,7 +178,7 @@ class Table:
             elif re.match(r"\w*int\b|decimal|double", kind):
                 text = column
             elif re.match("float|enum", kind):  # The text of a float has only six digits, and that of an enum may be empty.
-                text = f"CONCAT({column}, ' ', {column} + 0e0)"
+                text = f"CONCAT({text}, ' ', {column} + 0e0)"
             label = self._connection.escape(column[1:-1] + "=")
             values.append(f"CONCAT({label}, CASE WHEN {column} IS NULL THEN 'NULL' WHEN LENGTH({column}) > 70 "
                           f"THEN CONCAT(LENGTH({column}), ' bytes, sha2 ', LEFT(SHA2({column}, 224), 12)) ELSE {text} END)")
