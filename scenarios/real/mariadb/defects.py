@@ -63,6 +63,15 @@ def import_stops_prepare(control: bool) -> Outcome:
     return compare(server, lambda: restore("full", "second", "third"))
 
 
+def archive_partitions_stay(control: bool) -> Outcome:
+    """A partitioned ARCHIVE table is dropped during a backup. In the control it has no partitions."""
+    plugin = "--plugin-load-add=ha_archive"
+    server = Server("data", plugin)
+    server.sql(f"CREATE TABLE t (id int) ENGINE=ARCHIVE {'' if control else 'PARTITION BY HASH (id) PARTITIONS 2'}")
+    server.back_up("full", during=["DROP TABLE t"])
+    return compare(server, lambda: restore("full", options=[plugin]), "SHOW TABLES")
+
+
 def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
@@ -131,6 +140,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
                                      ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
     "dump-check-option": before_dump([*VIEWS, "ALTER ALGORITHM = TEMPTABLE VIEW v AS SELECT id FROM t"], VIEWS, "SELECT COUNT(*) FROM t"),
     "import-stops-prepare": import_stops_prepare,
+    "archive-partitions-stay": archive_partitions_stay,
     "partitions-not-synced": partitions_not_synced,
 }
 
