@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Writes docs/tools.md: what each shipped recipe has withstood.
 
-Usage: write_tool_table.py --holdfast=PROGRAM [--duration=TIME] [--programs=DIR]... FOLDER
+Usage: write_tool_table.py --holdfast=PROGRAM [--section=TITLE] [--duration=TIME] [--programs=DIR]... FOLDER
        write_tool_table.py FOLDER
 
 FOLDER has a campaign in each of its folders. With --holdfast, a campaign of each recipe is run into it first, with the first
 folder of --programs that has one of the programs that the recipe needs. Campaigns of the same versions share a column.
+A section of the page keeps its text if FOLDER has no campaign of its recipes, and --section runs only those of one section.
 A finding or a failed situation that tool_findings.py does not explain ends the script with status 1, and nothing is written.
 """
 import argparse
@@ -36,7 +37,8 @@ Each column is [a shipped recipe](../scenarios/recipes/README.md) under random p
   plans have missed it.
 - *Not tested* means that no such fault struck, or that no restore followed. A dash means that the recipe has no such thing.
 
-This command runs the campaigns, and writes the page. Without `--holdfast` it reads those that are in the folder.
+This command runs the campaigns, and writes the page. Without `--holdfast` it reads those that are in the folder. A section
+without any campaign there stays as it is, and `--section=TITLE` runs the campaigns of one section.
 
     docs/tools/write_tool_table.py --holdfast=build/release/harness/cli/holdfast --duration=20m [--programs=DIR]... campaigns
 """
@@ -67,8 +69,8 @@ class Column:
         return STATES[state] + (f" ({self.struck[situation]})" if state == "HELD" and self.struck[situation] else "")
 
 
-def run_campaigns(holdfast: str, duration: str, programs: list[Path], folder: Path) -> None:
-    for recipe in (recipe for recipes in TABLES.values() for recipe in recipes):
+def run_campaigns(holdfast: str, duration: str, programs: list[Path], folder: Path, section: str | None) -> None:
+    for recipe in (recipe for title, recipes in TABLES.items() if section in (None, title) for recipe in recipes):
         (needs,) = re.findall(r"^needs: (\[.*\])", (RECIPES / recipe / "recipe.textproto").read_text(), re.MULTILINE)
         own = [path for path in programs if any((path / "bin" / name).exists() for name in json.loads(needs))]
         done = subprocess.run([holdfast, "run", f"--recipe={RECIPES / recipe}", f"--duration={duration}", "--no-minimize",
@@ -129,21 +131,26 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
     parser.add_argument("--holdfast")
+    parser.add_argument("--section", choices=TABLES)
     parser.add_argument("--duration", default="20m")
     parser.add_argument("--programs", metavar="DIR", action="append", default=[], type=Path)
     parser.add_argument("--page", default=ROOT / "docs/tools.md", type=Path)
     options = parser.parse_args()
     if options.holdfast:
-        run_campaigns(options.holdfast, options.duration, options.programs, options.folder)
+        run_campaigns(options.holdfast, options.duration, options.programs, options.folder, options.section)
     columns: dict[tuple[str, str, str], Column] = {}
     for file in sorted(options.folder.glob("*/campaign.json")):
         add_campaign(file, columns)
     if not columns:
         sys.exit(f"{options.folder}: none of its folders has a campaign")
     page = HEAD
+    old = options.page.read_text() if options.page.exists() else ""
+    sections = dict(re.findall(r"^## (.*)\n\n((?:\|.*\n)+)", old, re.MULTILINE))
     for title, recipes in TABLES.items():
         if own := [columns[key] for recipe in recipes for key in sorted(columns) if key[0] == recipe]:
-            page += f"\n## {title}\n\n{table(own)}"
+            sections[title] = table(own)
+        if title in sections:
+            page += f"\n## {title}\n\n{sections[title]}"
     options.page.write_text(page)
 
 
