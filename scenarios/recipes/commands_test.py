@@ -105,6 +105,13 @@ class Servers(InFolder):
         self.replace(self.copy("etcdctl") / "recipe.textproto", '"flock"', '"no-such-tool"')
         self.assertIn("needs the program no-such-tool", self.holdfast("run", "--recipe=mine", status=2))
 
+    def test_a_server_without_an_archive_command_needs_the_executable(self) -> None:
+        recipe = self.copy("etcdctl")
+        self.replace(recipe / "recipe.textproto", "needs:", "archive: true\nneeds:")
+        self.assertIn("needs the executable archive", self.holdfast("run", "--recipe=mine", status=2))
+        (recipe / "archive").write_text("#!/bin/sh\n")
+        self.assertRegex(self.holdfast("run", "--recipe=mine", status=2), "mine/archive.*chmod")
+
     def test_crash_points_show_a_snapshot_under_its_final_name(self) -> None:
         recipe = self.copy("etcdctl")
         (recipe / "expire").unlink()

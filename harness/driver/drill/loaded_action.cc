@@ -102,7 +102,9 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
                  .salt = step_.salt(),
                  .meanwhile = [this] { return Meanwhile(); },
                  .before_power_loss = [this] { writer_.Drain(kLeftLockMax); }});
-  const bool is_command = drill_.action() == Drill::BACKUP || drill_.action() == Drill::EXPIRE;
+  // If the server runs no archive command, the recipe fetches the log itself.
+  const bool is_command =
+      drill_.action() == Drill::BACKUP || drill_.action() == Drill::EXPIRE || !system_.description().timelines();
   absl::StatusOr<CommandRun> run = is_command ? RunCommand(&ambush) : Archive(&ambush);
   status = ambush.End();
   if (!run.ok() || !status.ok()) return run.ok() ? status : run.status();
@@ -142,6 +144,7 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(Ambush* ambush) {
                                     if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Poll();
                                   }};
   if (drill_.action() == Drill::EXPIRE) return parts_.commands->Run(parts_.commands->Expire(drill_.keep()), company);
+  if (drill_.action() != Drill::BACKUP) return parts_.commands->Run(parts_.commands->Archive(), company);
   company.watch = parts_.counted->WatchFor(call_ ? Drill::NO_FAULT : drill_.fault(), drill_.at_permille(), &system_);
   company.watch->pace = std::max(drill_.pace(), 1U);
   company.on_hold = [this] { writer_.Commit(kHoldMax); };

@@ -29,6 +29,7 @@ class ProcedureCommands {
   Task Restore(const DrillSite::Target& target) const;
   // REQUIRES: the procedure is a recipe.
   Task List() const { return OfRecipe(UserBackup::Job::kOther, "list"); }
+  Task Archive() const { return OfRecipe(UserBackup::Job::kOther, "archive"); }
   Task Expire(uint32_t keep) const;
 
   // Runs a command to its end.

@@ -164,7 +164,12 @@ absl::Status CheckRecipe(const Recipe& recipe, const Description& system) {
   };
   const RecipeOptions& options = recipe.options;
   if (system.sample().empty()) return refuse("the driver of " + system.name() + " has no sample database");
-  if (options.archive() && !system.timelines()) return refuse("the driver of " + system.name() + " knows no archive");
+  if (options.archive() && !system.timelines()) {
+    if (!recipe.Has("archive"))
+      return refuse(system.name() + " runs no archive command, so archive: true needs the executable archive");
+    absl::Status status = CheckUserCommand("--recipe", QuotedForShell(recipe.folder + "/archive"));
+    if (!status.ok()) return status;
+  }
   for (const std::string& program : options.needs()) {
     if (!FindProgram(program).ok())
       return refuse("it needs the program " + program + "; install it, or name its folder with --programs");

@@ -75,7 +75,7 @@ bool Allows(const BackupProcedure& recipe, const Scene& scene) {
     case Drill::RETURN_TO_FILES:
       return recipe.has_timelines;
     case Drill::RESTORE_AND_GO_ON:
-      return recipe.archives;
+      return recipe.archives && recipe.has_timelines;
     default:
       return scene.fault != Drill::EXPIRY || recipe.expires;
   }

@@ -72,7 +72,8 @@ const char* LackOfProcedure(const Drill& drill, const BackupProcedure& procedure
   const bool archives = action == Drill::ARCHIVE || action == Drill::MARK_TIME || action == Drill::RESTORE_AND_GO_ON;
   if (archives && !procedure.archives) return "a recipe with an archive";
   if ((action == Drill::EXPIRE || drill.fault() == Drill::EXPIRY) && !procedure.expires) return "a recipe with expire";
-  const bool forks = action == Drill::KEEP_FILES || action == Drill::FAIL_OVER || action == Drill::RETURN_TO_FILES;
+  const bool forks = action == Drill::KEEP_FILES || action == Drill::FAIL_OVER || action == Drill::RETURN_TO_FILES ||
+                     action == Drill::RESTORE_AND_GO_ON;
   if (forks && !procedure.has_timelines) return "a system with timelines";
   const bool has_target = drill.target() == Drill::NAME     ? procedure.restores_names
                           : drill.target() == Drill::LATEST ? procedure.restores_latest
