@@ -21,7 +21,8 @@ SKIPPED = 77
 SEARCH_TIME = "10m"
 # Each recipe must be complete in its folder, so these have a copy of the same file.
 COPIES = {"pick-backup": ["pg_basebackup", "pgbackrest", "barman"],
-          **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes"])}
+          **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes",
+                                               "mariadb-dump", "mydumper", "mysqldump", "mysql-clone"])}
 
 
 def changed_files(mistake: Mistake) -> dict[str, str]:
