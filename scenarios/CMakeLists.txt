@@ -124,7 +124,7 @@ add_test(NAME recipes_wrong COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:hol
 set_tests_properties(recipes_wrong PROPERTIES LABELS nightly TIMEOUT 10800 SKIP_RETURN_CODE 77)
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb
-    valkey-files:valkey)
+    valkey-files:valkey mariadb-dump mariadb-backup mariadb-binlog mydumper mysqldump:mysql mysql-clone:mysql)
   string(REGEX MATCH "^[^:]+" recipe ${entry})
   string(REGEX MATCH "[^:]+$" folder ${entry})
   add_test(NAME recipe_${recipe}_long COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:holdfast> right "--only=^${recipe}$"
