@@ -18,7 +18,7 @@ holdfast_library(holdfast_driver_serve SRCS sdk/serve.cc DEPS holdfast_driver_pr
 # Holdfast's side of the protocol, and the servers of a system under test.
 holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
-       host/server_files.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/sandbox.cc sandbox/user_command.cc
+       host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/sandbox.cc sandbox/user_command.cc
   DEPS holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
@@ -67,6 +67,8 @@ endforeach()
 add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)
+add_subdirectory(systems/rocksdb)
+add_subdirectory(systems/sqlite)
 
 holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS holdfast_driver_cluster)
 
@@ -101,4 +103,6 @@ set_tests_properties(drivers PROPERTIES LABELS "scenario;server" TIMEOUT 900)
 set(scripts_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/reproducer/scripts_test.py $<TARGET_FILE:holdfast>)
 add_test(NAME scripts_of_findings COMMAND ${scripts_test} Needs Redis)
 add_test(NAME scripts_of_postgres COMMAND ${scripts_test} Postgres)
+add_test(NAME scripts_of_mariadb COMMAND ${scripts_test} Mariadb)
+set_tests_properties(scripts_of_mariadb PROPERTIES LABELS nightly TIMEOUT 3600)
 set_tests_properties(scripts_of_findings scripts_of_postgres PROPERTIES LABELS "scenario;server" TIMEOUT 1200)
