@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""Shows a defect of a backup tool for MariaDB without Holdfast: mariadb_defects.py DEFECT [--control].
+
+The programs are those in PATH; faults need strace. Servers live in a temporary directory and listen on a socket there; if this script
+runs as root, it becomes the user mysql. With --control, the one step that matters is left out or changed. The exit status is 1 if the
+defect shows, 0 if it does not, and 2 if the steps could not be carried out.
+"""
+from __future__ import annotations
+
+import argparse
+import os
+import pwd
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parent.parent / "mariadb"))
+
+from scratch_server import Failed, Server, cleanup, run  # noqa: E402
+
+Outcome = tuple[str, str]  # what was expected, and what came out
+COUNT = "SELECT COUNT(*), 'rows' FROM t"
+
+
+def fails_under(call: str, fault: str, path: str, *words: str) -> bool:
+    """Runs a command in which this system call on this file meets a fault, such as error=EIO. Returns whether the command fails."""
+    done = subprocess.run(["strace", "--follow-forks", "--quiet=all", "--output=calls", f"--trace={call}", f"--inject={call}:{fault}",
+                           f"--trace-path={os.path.abspath(path)}", *words], capture_output=True, check=False)
+    if "INJECTED" not in Path("calls").read_text():
+        raise Failed(f"no {call} of {path} has met the fault")
+    return done.returncode != 0
+
+
+def with_rows(*options: str) -> Server:
+    server = Server("data", *options)
+    server.sql("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t SELECT seq FROM seq_1_to_100")
+    return server
+
+
+def mydumper_last_write(control: bool) -> Outcome:
+    """The disk is full when mydumper writes the compressed rows of a table. The control does not compress."""
+    server = with_rows()
+    login = ["--user=root", f"--socket={server.data}.sock"]
+    print(run("mydumper", "--version"))
+    if fails_under("write", "error=ENOSPC", "dump/d.t.sql" if control else "dump/d.t.sql.gz",
+                   "mydumper", *login, "--database=d", "--outputdir=dump", *["--compress"] * (not control)):
+        return "mydumper fails", "mydumper fails"
+    run("myloader", *login, "--overwrite-tables", "--directory=dump")
+    return "mydumper fails", f"mydumper and myloader succeed, and the table of 100 rows has {server.sql(COUNT)}"
+
+
+def binlog_ignores_full_disk(control: bool) -> Outcome:
+    """The disk fills up while mariadb-binlog fetches a file of the binlog. The control copies the file with dd."""
+    server = with_rows("--log-bin=binlog")
+    server.sql(*(f"INSERT INTO t VALUES ({number})" for number in range(101, 201)), "FLUSH BINARY LOGS")
+    fetch = ["mariadb-binlog", *server.login, "--read-from-remote-server", "--raw", "--result-file=copy-", "binlog.000001"]
+    if control:
+        fetch = ["dd", "bs=64", "if=data/binlog.000001", "of=copy-binlog.000001"]
+    if fails_under("write", "error=ENOSPC:when=100+", "copy-binlog.000001", *fetch):
+        return "the copy fails", "the copy fails"
+    server.sql("DROP DATABASE d")
+    run("mariadb", *server.login, text=run("mariadb-binlog", "--no-defaults", "copy-binlog.000001"))
+    return "the copy fails", f"the copy and its replay succeed, and the table of 200 rows has {server.sql(COUNT)}"
+
+
+DEFECTS = {
+    "mydumper-last-write": mydumper_last_write,
+    "mariadb-binlog-full-disk": binlog_ignores_full_disk,
+}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("defect", choices=DEFECTS)
+    parser.add_argument("--control", action="store_true")
+    arguments = parser.parse_args()
+    path = os.environ["PATH"] + ":/usr/sbin"
+    os.environ.clear()
+    os.environ.update(PATH=path, LC_ALL="C")
+    try:
+        if os.geteuid() == 0:
+            account = pwd.getpwnam("mysql")
+            os.setgid(account.pw_gid)
+            os.setuid(account.pw_uid)
+        with cleanup:
+            os.chdir(cleanup.enter_context(tempfile.TemporaryDirectory()))
+            print(run("mariadbd", "--version"))
+            expected, found = DEFECTS[arguments.defect](arguments.control)
+    except (Failed, OSError, KeyError) as error:
+        print(f"the steps could not be carried out: {error}", file=sys.stderr)
+        return 2
+    print(f"expected: {expected}\nfound:    {found}")
+    return int(found != expected)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
