@@ -20,6 +20,10 @@ FINDINGS = [
     Finding("barman", "is not listed after the power went", POWER, "backup-tools.md#barman-info-not-synced"),
     *(Finding(tool, "return of the server to older files.*could not locate (required|a valid) checkpoint record",
               ["server returns to older files"], f"backup-tools.md#{tool}-other-history") for tool in ("pgbackrest", "barman")),
+    Finding("mydumper", r"exits with 0 although the disk was full[^\n]*\.gz ", ["disk full at a file's end", "disk full"],
+            "backup-tools.md#mydumper-last-write"),
+    Finding("mariadb-binlog", "after the disk was full at the write to \\S+ at byte \\d+ by mariadb-binlog", ["archiving disturbed"],
+            "backup-tools.md#mariadb-binlog-full-disk"),
 ]
 
 # Scripts show these defects, so their cells must not say "held" when the plans miss them. The key is recipe, version and situation.

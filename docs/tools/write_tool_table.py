@@ -24,6 +24,7 @@ ROOT = Path(__file__).resolve().parent.parent.parent
 RECIPES = ROOT / "scenarios/recipes"
 TABLES = {"PostgreSQL with an archive": ["pg_basebackup", "pgbackrest", "barman"],
           "PostgreSQL without an archive": ["pg_dump", "restic", "volumes"],
+          "MariaDB and MySQL": ["mariadb-dump", "mydumper", "mariadb-backup", "mariadb-binlog", "mysqldump", "mysql-clone"],
           "Other databases": ["mongodump", "etcdctl", "valkey-files"]}
 # Of several campaigns, the last of these states counts.
 STATES = {"NOT_TESTED": "not tested", "NOT_PROMISED": "not promised", "HELD": "held", "FAILED": "failed"}
