@@ -65,6 +65,14 @@ TEST(RecipeDrillTest, ARightRecipePassesAndMeetsEverySituation) {
   EXPECT_EQ(RunModelCampaign(Flaw::kNone, kOfDumps, 300).code, "");
 }
 
+TEST(RecipeDrillTest, AnArchiveNeedsNoTimelines) {
+  plan::BackupProcedure recipe = kWithArchive;
+  recipe.has_timelines = false;
+  EXPECT_EQ(RunModelCampaign(Flaw::kNone, recipe, 100).code, "");
+  EXPECT_EQ(RunModelCampaign(Flaw::kArchiverHidesFailures, recipe, 4).code, "restore.latest-lacks-commits");
+  EXPECT_EQ(RunModelCampaign(Flaw::kIgnoresTime, recipe, 4).code, "restore.time-is-wrong");
+}
+
 TEST(RecipeDrillTest, EachFlawGetsItsCode) {
   for (const auto& [flaw, code] : {std::pair(Flaw::kOffersCutBackups, "backup.offered-but-wrong"),
                                    {Flaw::kLatestTakesCutBackups, "restore.latest-is-wrong"},
