@@ -25,6 +25,7 @@ RECIPES = ROOT / "scenarios/recipes"
 TABLES = {"PostgreSQL with an archive": ["pg_basebackup", "pgbackrest", "barman"],
           "PostgreSQL without an archive": ["pg_dump", "restic", "volumes"],
           "MariaDB and MySQL": ["mariadb-dump", "mydumper", "mariadb-backup", "mariadb-binlog", "mysqldump", "mysql-clone"],
+          "RocksDB": ["backup-engine", "ldb"],
           "Other databases": ["mongodump", "etcdctl", "valkey-files"]}
 # Of several campaigns, the last of these states counts.
 STATES = {"NOT_TESTED": "not tested", "NOT_PROMISED": "not promised", "HELD": "held", "FAILED": "failed"}
