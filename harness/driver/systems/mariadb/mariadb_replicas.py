@@ -154,9 +154,8 @@ class Replicas:
         with self._cluster.open(n) as node:
             life = self._servers.life(n)
             query(node, "STOP REPLICA")
-            if n in self._positions and self._servers.product.is_mysql:
-                query(node, "RESET REPLICA ALL")
-            elif n in self._positions:
+            query(node, "RESET REPLICA ALL")  # MariaDB does not sync its note of the primary, so a power loss may have torn it.
+            if n in self._positions and not self._servers.product.is_mysql:
                 query(node, "RESET MASTER")
                 query(node, "SET GLOBAL gtid_slave_pos = %s", [self._positions[n]])
             if n != self._cluster.primary:
