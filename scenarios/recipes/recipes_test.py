@@ -22,6 +22,7 @@ SEARCH_TIME = "10m"
 # Each recipe must be complete in its folder, so these have a copy of the same file.
 COPIES = {"pick-backup": ["pg_basebackup", "pgbackrest", "barman"],
           **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes",
+                                               "mariadb-dump", "mydumper", "mysqldump", "mysql-clone",
                                                "sqlite-backup", "sqlite-vacuum", "sqlite-dump"])}
 FAIL_WITHOUT_FAULTS = ["litestream"]  # See lost-while-stopped in docs/defects/sqlite.md.
 
