@@ -42,15 +42,24 @@ def rows_of(content: Content, family: str) -> Content:
     return {key[len(start):]: value for key, value in content.items() if key.startswith(start)}
 
 
+def first_lacked(states: list[Content], near: int, found: Content) -> int:
+    """Each difference from the state `near` is blamed on the command that it lacks, or else on the next one."""
+    def lacks(i: int, key: str) -> bool:
+        return states[i].get(key) != states[i - 1].get(key) and all(
+            state[key] != found.get(key) for state in states[i:] if key in state)
+
+    return min(max((i for i in range(1, near + 1) if lacks(i, one.key)), default=near + 1)
+               for one in differences(states[near], found))
+
+
 def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
-    """Says how a restore differs from the states of its backup. The first command that it lacks tells causes apart."""
+    """Says how a restore differs from the states of its backup. The command that it names is a guess, to tell causes apart."""
     states = [state for _, state in moments]
-    near = min(range(len(states)), key=lambda i: len(differences(states[i], found)))
+    distances = [len(differences(state, found)) for state in states]
+    guesses = [(first_lacked(states, i, found), i) for i, distance in enumerate(distances) if distance == min(distances)]
+    # Writes are so frequent that one of them often fits by chance.
+    lacked, near = min(guesses, key=lambda guess: guess[0] == len(states) or moments[guess[0]][0].startswith("write"))
     details = ["compared with the nearest of its states:", *lines_about(states[near], found)]
-    # For each thing that differs, this is the command that gave it the value of the nearest state, or else the next one.
-    lacked = min(max((i for i in range(1, near + 1) if states[i].get(one.key) != states[i - 1].get(one.key)
-                      and found.get(one.key) not in [state.get(one.key) for state in states[i:] if one.key in state]),
-                     default=near + 1) for one in differences(states[near], found))
     if lacked == len(states):
         return "is restored to a state that it never had during the backup", details
     command = moments[lacked][0]
