@@ -10,6 +10,7 @@
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/utilities/transaction_db.h>
 
+#include <csignal>
 #include <filesystem>
 #include <functional>
 #include <iostream>
@@ -26,10 +27,11 @@ void Check(const rocksdb::Status& status) {
 
 std::string PathOf(const std::string& name) { return std::filesystem::current_path() / name; }
 
+// An empty value stands for a deletion.
 void Ingest(rocksdb::DB* db, const std::string& key, const std::string& value) {
   rocksdb::SstFileWriter file(rocksdb::EnvOptions(), db->GetOptions());
   Check(file.Open("rows.sst"));
-  Check(file.Put(key, value));
+  Check(value.empty() ? file.Delete(key) : file.Put(key, value));
   Check(file.Finish());
   Check(db->IngestExternalFile({"rows.sst"}, {}));
 }
@@ -156,13 +158,38 @@ bool ExportLacksBlobs(bool control) {
 }
 
 // The control has the default policy, WRITE_COMMITTED.
-bool IngestionIsHidden(bool control) {
+rocksdb::TransactionDB* OpenWritePrepared(bool control) {
   rocksdb::Options options;
   options.create_if_missing = true;
   rocksdb::TransactionDBOptions policy;
   if (!control) policy.write_policy = rocksdb::WRITE_PREPARED;
   rocksdb::TransactionDB* db = nullptr;
   Check(rocksdb::TransactionDB::Open(options, policy, PathOf("live"), &db));
+  return db;
+}
+
+// Debian's build has assertions, one of which notices the wrong order.
+bool CompactionDisordersKeys(bool control) {
+  std::signal(SIGABRT, [](int) { std::_Exit(1); });
+  rocksdb::TransactionDB* const db = OpenWritePrepared(control);
+  const rocksdb::Snapshot* const first = db->GetSnapshot();
+  Check(db->Put({}, "key", "old"));
+  Ingest(db, "key", "");
+  const rocksdb::Snapshot* const second = db->GetSnapshot();
+  db->ReleaseSnapshot(first);
+  db->ReleaseSnapshot(second);
+  Check(db->Put({}, "key", "new"));
+  rocksdb::CompactRangeOptions all;
+  all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+  Check(db->CompactRange(all, nullptr, nullptr));
+  std::string found;
+  Check(db->Get({}, "key", &found));
+  std::cout << "expected: new\nfound:    " << found << std::endl;
+  return found != "new";
+}
+
+bool IngestionIsHidden(bool control) {
+  rocksdb::TransactionDB* const db = OpenWritePrepared(control);
   Check(db->Put({}, "key", "old"));
   rocksdb::Transaction* const transaction = db->BeginTransaction({});
   Check(transaction->SetName("unrelated"));
@@ -183,7 +210,8 @@ int main(int count, char** arguments) {
       {"empty-wal-ingestion", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::IngestAndWrite); }},
       {"wal-measured-late", WalIsMeasuredLate},
       {"export-lacks-blobs", ExportLacksBlobs},
-      {"ingestion-is-hidden", IngestionIsHidden}};
+      {"ingestion-is-hidden", IngestionIsHidden},
+      {"compaction-disorders-keys", CompactionDisordersKeys}};
   if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
       (count == 3 && std::string(arguments[2]) != "--control")) {
     std::cerr << "usage: defects.sh DEFECT [--control], where DEFECT is one of:";
