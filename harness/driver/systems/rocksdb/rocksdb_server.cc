@@ -89,7 +89,10 @@ class Server {
       const rocksdb::Status status = StatusOf([&] { Run(Words(line), out); });
       if (IsOfDisk(status)) StartAnew(status.ToString());
       if (status.severity() != rocksdb::Status::kNoError) End(status.ToString());
-      const std::string reply = status.ok() ? out.str() + "ok\n" : "error " + status.ToString() + "\n";
+      std::string reason = status.ToString();  // It may quote any bytes of a file.
+      std::replace_if(
+          reason.begin(), reason.end(), [](char c) { return c < ' '; }, ' ');
+      const std::string reply = status.ok() ? out.str() + "ok\n" : "error " + reason + "\n";
       if (send(connection, reply.data(), reply.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(reply.size())) break;
     }
     std::free(line);
