@@ -162,7 +162,10 @@ def groups(product: Product) -> dict[str, dict[str, str]]:
 
 
 def families(product: Product) -> list[pb.Description.Family]:
-    """Every family also changes rows, since a change of a definition shows in what happens to them."""
-    return [pb.Description.Family(group, list(dict.fromkeys([*commands, "insert", "update", "delete"])),
+    """Every family also changes rows, since a change of a definition shows in what happens to them.
+
+    The manuals treat the export and the import of tablespaces in their chapters on storage, too.
+    """
+    return [pb.Description.Family(group, list(dict.fromkeys([*commands, *list(TABLESPACES) * (group == "storage"), "insert", "update", "delete"])),
                                   [pb.Description.Needs(tuning=NEEDS[group])] if group in NEEDS else [])
             for group, commands in groups(product).items()]
