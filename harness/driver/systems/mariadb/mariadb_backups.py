@@ -130,10 +130,12 @@ class Backups:
         tuning, chain = self._cluster.tuning, self._chains.get(n, [])
         if tuning["backup"] != "incremental" or len(chain) == CHAIN_MAX:
             chain = []
-        if tuning.get("before_backup") == "checkpoint":
-            checkpoint(self._cluster, n)
-        began = time.time()
-        self._chains[n] = [*chain, self.tool.take(n, chain[-1:], tuning["during_backup"] != "idle", deadline)]
+        is_busy = tuning["during_backup"] != "idle"
+        with contextlib.nullcontext() if is_busy else self._cluster.gate.closed(deadline):
+            if tuning.get("before_backup") == "checkpoint":
+                checkpoint(self._cluster, n)
+            began = time.time()
+            self._chains[n] = [*chain, self.tool.take(n, chain[-1:], is_busy, deadline)]
         self._last_duration_s = time.time() - began
         return self._chains[n][-1]
 
