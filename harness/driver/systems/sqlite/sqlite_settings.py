@@ -21,7 +21,8 @@ OF_CONNECTION = {"journal_mode": ["wal", "delete", "truncate", "persist"], "sync
 OF_LITESTREAM = {"intervals": ["short", "default"], "retention": ["default", "short"], "checkpoints": ["default", "often"],
                  "restore_to": ["latest", "txid", "time"], "replica_after_restore": ["same", "new"]}
 TUNING = {
-    "backup": ["litestream"] * HAS_LITESTREAM + [".backup", ".dump", "VACUUM INTO", ".dump"],
+    # Litestream has as many settings and operations as all other kinds together, so it gets half of the plans.
+    "backup": ["litestream"] * 4 * HAS_LITESTREAM + [".backup", ".dump", "VACUUM INTO", ".dump"],
     "dump_option": ["none", "--preserve-rowids", "--newlines"], "restore_by": ["copy", ".restore"],
     "native_during_backup": ["waits", "goes on"], "connections": ["kept", "brief"], "changes": ["dense", "dense", "sparse"],
     **OF_FILE, **OF_CONNECTION, **(OF_LITESTREAM if HAS_LITESTREAM else {})}
