@@ -2,8 +2,8 @@
 """Shows a defect of MariaDB without Holdfast: defects.py DEFECT [--control].
 
 The programs are those in PATH. Servers live in a temporary directory and listen on a socket there; if this script runs as root, it
-becomes the user mysql. A power loss needs root. With --control, the one step that matters is left out or changed. The exit status is 1 if the defect shows,
-0 if it does not, and 2 if the steps could not be carried out.
+becomes the user mysql. A power loss needs root. With --control, the one step that matters is left out or changed. The exit status
+is 1 if the defect shows, 0 if it does not, and 2 if the steps could not be carried out.
 """
 from __future__ import annotations
 

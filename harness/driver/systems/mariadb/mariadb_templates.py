@@ -166,6 +166,7 @@ def families(product: Product) -> list[pb.Description.Family]:
 
     The manuals treat the export and the import of tablespaces in their chapters on storage, too.
     """
-    return [pb.Description.Family(group, list(dict.fromkeys([*commands, *list(TABLESPACES) * (group == "storage"), "insert", "update", "delete"])),
+    shared = {"storage": TABLESPACES}
+    return [pb.Description.Family(group, list(dict.fromkeys([*commands, *shared.get(group, {}), "insert", "update", "delete"])),
                                   [pb.Description.Needs(tuning=NEEDS[group])] if group in NEEDS else [])
             for group, commands in groups(product).items()]
