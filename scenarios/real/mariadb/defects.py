@@ -53,14 +53,17 @@ def import_during_backup(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
-def import_stops_prepare(control: bool) -> Outcome:
-    """A table is made, exported and imported between two backups, and a third one follows. The control does not import it."""
-    server = Server("data")
-    server.back_up("full")
-    server.sql("CREATE TABLE t (id int PRIMARY KEY, name char(1))", "CREATE TABLE u LIKE t", *EXPORT, *IMPORT * (not control))
-    server.back_up("second", "full")
-    server.back_up("third", "second")
-    return compare(server, lambda: restore("full", "second", "third"))
+def import_into_new_table(increments: int) -> Callable[[bool], Outcome]:
+    def show(control: bool) -> Outcome:
+        """After a full backup, a table is made and imported, and incremental backups follow. The control does not import it."""
+        server, chain = Server("data"), ["full"]
+        server.back_up("full")
+        server.sql("CREATE TABLE t (id int PRIMARY KEY, name char(1))", "CREATE TABLE u LIKE t", *EXPORT, *IMPORT * (not control))
+        for number in range(increments):
+            server.back_up(f"increment-{number}", chain[-1])
+            chain.append(f"increment-{number}")
+        return compare(server, lambda: restore(*chain))
+    return show
 
 
 def archive_table_returns(control: bool) -> Outcome:
@@ -139,7 +142,8 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "dump-rounds-float": before_dump(["ALTER TABLE t ADD n float", "UPDATE t SET n = 16777215"],
                                      ["ALTER TABLE t ADD n double", "UPDATE t SET n = 16777215"], "SELECT MAX(n + 0e0) FROM t"),
     "dump-check-option": before_dump([*VIEWS, "ALTER ALGORITHM = TEMPTABLE VIEW v AS SELECT id FROM t"], VIEWS, "SELECT COUNT(*) FROM t"),
-    "import-stops-prepare": import_stops_prepare,
+    "import-stops-prepare": import_into_new_table(2),
+    "import-loses-table": import_into_new_table(1),
     "archive-table-returns": archive_table_returns,
     "partitions-not-synced": partitions_not_synced,
 }
