@@ -76,8 +76,8 @@ Section: database
 Priority: optional
 Installed-Size: $(du -sk root/usr | cut -f1)
 Depends: $depends
-Recommends: python3-psycopg2, python3-hiredis
-Suggests: postgresql, etcd-server, etcd-client, nats-server, redis-server
+Recommends: python3-psycopg2, python3-hiredis, python3-pymysql
+Suggests: postgresql, etcd-server, etcd-client, nats-server, redis-server, mariadb-server, mariadb-backup, sqlite3
 Description: tests whether database snapshots and backups are correct
  Holdfast drives a database with random writes, backups, restores and faults,
  and checks that every restore brings back a state that the data really had.
