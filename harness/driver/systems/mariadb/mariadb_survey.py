@@ -17,7 +17,7 @@ ROWS_SHOWN_MAX = 5000  # The further rows of a table are compared by their count
 ESCAPES = str.maketrans({"\n": r"\n", "\r": r"\r", "\t": r"\t"})
 NAME = r"`(?:[^`]|``)+`"
 # SHOW CREATE TABLE has the counter, and in a comment the options of an earlier engine.
-NO_DEFINITION = r" AUTO_INCREMENT=\d+| /\* `[^*]*\*/"
+NO_DEFINITION = r" AUTO_INCREMENT=\d+| /\* [^*]*\*/"
 # MySQL spells a column's collation out or not, depending on how it was made. The collation in effect is compared instead.
 CHARACTER_SETS = r" (CHARACTER SET|COLLATE) \w+|\b_(utf8mb[34]|latin1)(?=\\?')"
 BINARY_TYPE = r"\w*(blob|binary)|bit|geometry\w*|(multi)?(point|linestring|polygon)"
