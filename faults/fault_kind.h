@@ -34,6 +34,7 @@ enum class Need : uint8_t {
   kDiskFault,
   kClockFault,
   kChangeReplicas,
+  kSingleMessages,  // The network sees each message, and knows its kind.
 };
 
 // The plan that a fault stands in, while it is checked. Every check returns InvalidArgument with the reason.
@@ -44,6 +45,7 @@ class PlanRules {
   virtual uint32_t clients() const = 0;
   virtual absl::Status CheckTarget(const fault::Target& target) const = 0;
   virtual absl::Status CheckDelay(const char* field, uint64_t us) const = 0;
+  virtual absl::Status CheckMessageKind(const std::string& kind) const = 0;
   // Bytes of a disk are lost without an error. The plan remembers it, since not everything goes together with that.
   virtual absl::Status CheckDamage() = 0;
   // All that this node has on its disk is lost. REQUIRES: it is a node of the plan.
@@ -61,6 +63,7 @@ class Choices {
   virtual uint64_t Between(uint64_t min, uint64_t max) = 0;  // both included
   virtual bool Chance(uint32_t permille) = 0;
   virtual fault::Target AnyTarget() = 0;
+  virtual std::string AnyMessageKind() = 0;
   // Some of the clients, but not all; none if there is only one.
   virtual std::vector<uint32_t> SomeClients() = 0;
 };
@@ -89,6 +92,7 @@ class Injector {
   // `shown_as`: one of the names of FaultKind::effects.
   virtual void Impose(const Links& links, const LinkRule& rule, const std::string& shown_as,
                       uint64_t heal_after_us) = 0;
+  virtual void RepeatRequests(uint32_t node, uint32_t each) = 0;
   virtual void BreakDisk(uint32_t node, const DiskFault& fault, uint64_t heal_after_us) = 0;
   virtual void RotDisk(uint32_t node, const DiskRot& rot) = 0;
   // Takes away all that the node has on its disk, and has its replicas replaced.

@@ -7,10 +7,13 @@
 #include "faults/damaged_messages.h"
 #include "faults/disk.h"
 #include "faults/disk_loss.h"
+#include "faults/one_way_link.h"
 #include "faults/partition.h"
 #include "faults/pause.h"
+#include "faults/repeated_requests.h"
 #include "faults/rot.h"
 #include "faults/slow_link.h"
+#include "faults/unlucky_messages.h"
 #include "faults/weather.h"
 
 namespace holdfast::faults {
@@ -18,8 +21,11 @@ namespace holdfast::faults {
 const std::vector<const FaultKind*>& FaultKinds() {
   // In the order in which reports show them.
   static const auto* const kinds = new std::vector<const FaultKind*>{
-      &CrashKind(),   &CrashAllKind(),        &RestartKind(), &PauseKind(), &PartitionKind(), &SlowLinkKind(),
-      &WeatherKind(), &DamagedMessagesKind(), &DiskKind(),    &RotKind(),   &ClockKind(),     &DiskLossKind(),
+      &CrashKind(),      &CrashAllKind(),        &RestartKind(),
+      &PauseKind(),      &PartitionKind(),       &SlowLinkKind(),
+      &WeatherKind(),    &DamagedMessagesKind(), &DiskKind(),
+      &RotKind(),        &ClockKind(),           &DiskLossKind(),
+      &OneWayLinkKind(), &UnluckyMessagesKind(), &RepeatedRequestsKind(),
   };
   return *kinds;
 }

@@ -11,9 +11,7 @@ std::string OfGroupText(bool is_master, uint32_t table, uint32_t tablet, Words w
 }
 
 std::string TargetText(const fault::Target& target, Words words) {
-  const bool is_master =
-      target.role() == fault::Target::MASTER_LEADER || target.role() == fault::Target::MASTER_FOLLOWER;
-  const std::string of_group = OfGroupText(is_master, target.table(), target.tablet(), words);
+  const std::string of_group = OfGroupText(IsOfMaster(target), target.table(), target.tablet(), words);
   switch (target.role()) {
     case fault::Target::LEADER:
     case fault::Target::MASTER_LEADER:

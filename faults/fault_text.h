@@ -10,6 +10,10 @@
 
 namespace holdfast::faults {
 
+inline bool IsOfMaster(const fault::Target& target) {
+  return target.role() == fault::Target::MASTER_LEADER || target.role() == fault::Target::MASTER_FOLLOWER;
+}
+
 // A system behind a driver usually has one set of rows. Texts about it name no table, no tablet and no master.
 enum class Words : uint8_t { kTablets, kOneDataSet };
 

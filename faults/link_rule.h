@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,6 +22,20 @@ constexpr uint32_t ClientEnd(uint32_t client) { return 1'000 + client; }
 // Directed: from the first end to the second.
 using Links = std::vector<std::pair<uint32_t, uint32_t>>;
 
+// A network keeps so many requests of each kind for each node, to repeat them.
+inline constexpr uint32_t kRepeatedMax = 8;
+
+// This happens to a share of the messages of one kind. They arrive in time, late, both, or never.
+struct KindRule {
+  std::string kind;
+  uint32_t permille = 0;
+  bool arrives_in_time = false;
+  bool arrives_late = false;
+  uint64_t late_us = 0;
+
+  friend bool operator==(const KindRule&, const KindRule&) = default;
+};
+
 struct LinkRule {
   bool cut = false;  // nothing arrives
   uint32_t loss_permille = 0;
@@ -27,11 +43,12 @@ struct LinkRule {
   uint32_t reorder_permille = 0;
   uint32_t damage_permille = 0;  // some bytes of the message change on its way
   uint32_t delay_factor = 1;     // of the usual delay
+  std::optional<KindRule> of_kind = std::nullopt;
 
   friend bool operator==(const LinkRule&, const LinkRule&) = default;
 };
 
-// Both rules at once. Shares of messages add up, and the slower one decides the delay.
+// Both rules at once. Shares of messages add up, and the slower one decides the delay. Rules for kinds are left out.
 inline LinkRule Together(const LinkRule& a, const LinkRule& b) {
   const auto sum = [](uint32_t x, uint32_t y) { return std::min<uint32_t>(1'000, x + y); };
   return {.cut = a.cut || b.cut,

@@ -26,6 +26,7 @@ else()
 endif()
 
 add_subdirectory(histories)
+add_subdirectory(mutants)
 
 holdfast_library(holdfast_scenarios SRCS scenario_run.cc contract_property.cc
   DEPS holdfast_campaign holdfast_arbitrary_plan holdfast_sim holdfast_plan holdfast_faults rapidcheck GTest::gtest absl::statusor absl::strings)
@@ -40,7 +41,7 @@ target_compile_definitions(holdfast_scenarios PUBLIC
 # --- Properties by theme, regressions and planted bugs: one program, each test by itself in ctest
 
 add_executable(scenario_test mixed_test.cc snapshots_test.cc restores_test.cc network_test.cc determinism_test.cc
-  history_test.cc schedule_test.cc split_test.cc
+  history_test.cc schedule_test.cc split_test.cc unlucky_test.cc
   regressions_test.cc bugs_test.cc)
 holdfast_optimize_for_build(scenario_test)
 target_link_libraries(scenario_test PRIVATE holdfast_scenarios GTest::gmock GTest::gtest_main)

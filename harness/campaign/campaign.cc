@@ -12,6 +12,8 @@
 #include "harness/campaign/search/avoidance.h"
 #include "harness/campaign/search/known_plans.h"
 #include "harness/campaign/tally.h"
+#include "harness/campaign/text_file.h"
+#include "harness/plan/plan_text.h"
 #include "harness/plan/validate.h"
 
 namespace holdfast::campaign {
@@ -258,7 +260,8 @@ absl::Status RunningCampaign::RunNewPlans() {
                  .duration = TimeLeft(),
                  .done = [&](uint64_t number, const TrialReport& report) { TakeReport(plans, number, report); },
                  .go_on = [this] { return GoOn(); },
-                 .steering = [this] { return SteeringOf(state_, Context()); }});
+                 .steering = [this] { return SteeringOf(state_, Context()); },
+                 .aim = state_.mutable_aim()});
   CountTime();
   SettlePending();
   if (!status.ok()) return status;
@@ -276,6 +279,10 @@ void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, cons
   while (!judged_above_.empty() && *judged_above_.begin() == state_.next()) {
     judged_above_.erase(judged_above_.begin());
     state_.set_next(state_.next() + 1);
+  }
+  if (!options_.plan_folder.empty()) {
+    const std::string path = PathIn(options_.plan_folder, absl::StrCat(number, ".plan"));
+    Note(std::string(WriteText(path, plan::PrintPlan(plans.TrialOf(number).plan())).message()));
   }
   const run::Result& result = report.result();
   if (result.verdict() == run::Result::BROKEN) {

@@ -25,8 +25,9 @@ struct Options {
   // --- How they are run
   System* system = nullptr;  // REQUIRES: set; as the settings say
   WorkerPoolOptions pool = {};
-  bool profile_time = false;   // say how much of the time RocksDB takes
-  bool changes_a_row = false;  // see run::RunnerOptions
+  bool profile_time = false;     // say how much of the time RocksDB takes
+  bool changes_a_row = false;    // see run::RunnerOptions
+  std::string plan_folder = {};  // Each random plan is written there, unless this is empty.
 
   // --- What becomes of those that fail
   int64_t minimize_ms_max = 60'000;  // of one finding; 0: findings are kept as they were found

@@ -12,6 +12,7 @@
 #include "harness/campaign/output/backup_verdict.h"
 #include "harness/campaign/trial.h"
 #include "harness/plan/command_phases.h"
+#include "harness/plan/pairs.h"
 #include "harness/run/coverage.h"
 #include "harness/run/drill/drill_tally.h"
 #include "harness/run/recovery/recovery.h"
@@ -112,6 +113,17 @@ void PublishCommands(const Tally& tally, Coverage* coverage) {
   }
 }
 
+void PublishPairs(const Tally& tally, Coverage* coverage) {
+  constexpr int kNamedPairsMax = 200;
+  coverage->set_pairs_possible(Small(tally.pairs().size()));
+  coverage->set_pairs_met(
+      Small(std::ranges::count_if(tally.pairs(), [](const auto& pair) { return pair.second > 0; })));
+  coverage->clear_pairs_never_met();
+  for (const auto& [name, plans] : plan::PairCounts(tally.pairs().begin(), tally.pairs().end())) {
+    if (plans == 0 && coverage->pairs_never_met_size() < kNamedPairsMax) coverage->add_pairs_never_met(name);
+  }
+}
+
 void PublishRecoveries(const Tally& tally, Campaign* campaign) {
   campaign->clear_recoveries();
   for (const std::string& fault : run::FaultNames()) {
@@ -165,6 +177,9 @@ std::vector<Count> CountsOf(const run::Counters& counters) {
 void AddReport(const JudgedPlan& judged, const TrialReport& report, Tally* tally) {
   const run::Result& result = report.result();
   AddObserved(result, tally);
+  for (const std::string& name : result.pairs()) {
+    if (const auto pair = tally->mutable_pairs()->find(name); pair != tally->mutable_pairs()->end()) ++pair->second;
+  }
   // The counters of a run have only those restores that came to their end.
   if (!result.has_drill() && !result.violations().empty() && result.violations(0).checker() == "restore") {
     tally->mutable_counters()->set_restores_chaos(tally->counters().restores_chaos() + 1);
@@ -195,6 +210,10 @@ void SetSystem(const plan::Capabilities& system, Tally* tally) {
   tally->clear_faults();
   for (const run::Phase phase : run::PhasesOf(system)) tally->add_phases(std::string(run::PhaseName(phase)));
   for (const std::string& fault : run::FaultNamesOf(system)) tally->add_faults(fault);
+  // Real servers report their probes too late to tell what a fault has met.
+  if (system.deterministic) {
+    for (const plan::Pair& pair : plan::PairsOf(system)) (*tally->mutable_pairs())[pair.Name()] += 0;
+  }
   if (system.can(plan::Ability::kDrills)) return;
   const std::vector<std::string> names = plan::CommandNames(system);
   const std::vector<std::string> phases = plan::CommandPhases(system);
@@ -208,6 +227,7 @@ void AddTally(const Tally& tally, Tally* total) {
   if (total->command_names().empty()) *total->mutable_command_names() = tally.command_names();
   if (total->command_phases().empty()) *total->mutable_command_phases() = tally.command_phases();
   AddObserved(tally, total);
+  AddCounts(tally.pairs(), total->mutable_pairs());
   AddCounts(tally.silent_judges(), total->mutable_silent_judges());
   for (const Tally::Profile& from : tally.profiles()) {
     Tally::Profile* to = ProfileOf(from.name(), total);
@@ -234,7 +254,9 @@ std::vector<std::string> MissedFloors(const plan::ProfileSet& profiles, const pl
     if (CountOf(tally.cells(), cell) == 0) missed.push_back(cell);
   }
   for (const plan::ProbeInfo& probe : system.probes) {
-    const bool is_wanted = profiles.every_probe() && (profiles.changes_groups() || !probe.of_membership);
+    using enum plan::Activity;
+    const bool is_special = probe.activity == kChangeGroup || probe.activity == kSplit || probe.activity == kSchedule;
+    const bool is_wanted = profiles.every_probe() && (profiles.changes_groups() || !is_special);
     if (is_wanted && CountOf(tally.probes(), probe.name) == 0) missed.push_back(probe.name);
   }
   return missed;
@@ -252,6 +274,7 @@ void PublishTally(const Tally& tally, Campaign* campaign) {
   self_checked->set_times(static_cast<double>(tally.self_checked()));
   PublishCoverage(tally, campaign->mutable_coverage());
   PublishCommands(tally, campaign->mutable_coverage());
+  PublishPairs(tally, campaign->mutable_coverage());
   PublishRecoveries(tally, campaign);
   if (tally.has_drill()) *campaign->mutable_backups() = BackupsOf(tally.drill());
   PublishProfiles(tally, campaign);

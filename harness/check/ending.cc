@@ -31,6 +31,7 @@ std::string_view Fault(const ReplySeen& reply, Facts* facts) {
       return "ending.impossible-refusal";
     case Reason::kSessionClosed:
     case Reason::kConditionFalse:
+    case Reason::kKeysApart:
       return "";
     case Reason::kNone:
     case Reason::kTryAgain:

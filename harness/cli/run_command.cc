@@ -137,13 +137,16 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}));
   command->add_option("--coverage", flags->coverage_file, "Write what was covered to this file, as JSON")
       ->type_name("FILE");
+  command->add_option("--plans-to", options->plan_folder, "Write each random plan to this folder, as NUMBER.plan")
+      ->type_name("DIR")
+      ->check(CLI::ExistingDirectory.description(""));
   command->add_flag("--profile-time", options->profile_time, "Say which share of the time RocksDB takes");
   command->add_flag("--verbose", flags->plans.is_verbose,
                     "Print every count, the tables of probes and phases, and the evidence");
   CLI::Option* file =
       command->add_option("--plan", flags->plans.paths, "Run these plans instead of random ones")->type_name("FILE");
   for (const char* name : {"--plans", "--duration", "--profile", "--guided", "--keep-going", "--profile-time",
-                           "--coverage", "--resume", "--shard", "--known", "--setting"}) {
+                           "--coverage", "--plans-to", "--resume", "--shard", "--known", "--setting"}) {
     file->excludes(command->get_option(name));
   }
   command->get_option("--seed")->description(
@@ -164,7 +167,7 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   group(group_of("--plans"), {"--guided", "--self-check"});
   group(group_of("--repeat"), {"--no-minimize", "--keep-going"});
   group(group_of("--resume"), {"--out"});
-  group("Output", {"--verbose", "--coverage", "--profile-time"});
+  group("Output", {"--verbose", "--coverage", "--plans-to", "--profile-time"});
   group("Plans from files", {"--plan", "--times", "--strict"});
   command->callback([flags, command, exit_code] {
     GiveKeptFlags(command);

@@ -61,6 +61,7 @@ struct CatalogueResult {
   std::vector<check::CatalogueOperation::ListedTable> tables = {};   // kListTables; also tables being dropped
   std::vector<uint32_t> schedules = {};                              // kList
   std::vector<check::CatalogueOperation::Scheduled> scheduled = {};  // kList
+  std::vector<check::CatalogueOperation::Rhythm> rhythms = {};       // kList
 };
 using CatalogueDone = std::function<void(const CatalogueResult&)>;
 

@@ -64,6 +64,8 @@ class ClusterObserver {
   // --- Systems with Disks: a node stopped, or did not start, because of an
   // injected fault of its disk.
   virtual void OnDiskStop(uint32_t /*node*/, const std::string& /*reason*/) {}
+  // The simulator tells this of each operation of a disk that a fault strikes. `is_slow`: it only takes longer.
+  virtual void OnDiskStruck(uint32_t /*node*/, bool /*is_slow*/) {}
 
   // --- Systems with Probes: a node reached the point with this number
   // (Capabilities::probes).

@@ -19,7 +19,8 @@ class Maintenance {
   };
   // Does nothing where the system does not have this kind (Capabilities::maintenance).
   virtual void Maintain(uint32_t node, uint32_t object, MaintenanceKind kind) = 0;
-  // Asks `from`, which leads the object's group, to hand over to `to`. check::kMasterObject: the group of the master.
+  // Asks `from`, which leads the object's group, to hand over to `to`, or to step down if that is 0.
+  // check::kMasterObject: the group of the master.
   virtual void MoveLeader(uint32_t object, uint32_t from, uint32_t to) = 0;
 };
 

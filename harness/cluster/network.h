@@ -9,6 +9,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "faults/link_rule.h"
 #include "harness/plan/plan.pb.h"
 
@@ -24,6 +25,10 @@ class Network {
   // with the same id replaces the first. Unimplemented names the part that this network can't do; the other parts hold.
   virtual absl::Status Impose(uint64_t id, const Links& links, const faults::LinkRule& rule) = 0;
   virtual void Mend(uint64_t id) = 0;
+  // Delivers the last requests of each kind to the node once more, and returns how many those are.
+  virtual absl::StatusOr<size_t> RepeatRequests(uint32_t /*node*/, uint32_t /*each*/) {
+    return absl::UnimplementedError("repeated requests: TCP has none");
+  }
 
   // Replaces the latencies of links and, in a simulation, of disks. Fields with 0 mean the defaults.
   virtual absl::Status SetLatencies(const plan::World& world) = 0;

@@ -18,6 +18,8 @@ std::string_view ReasonText(Reason reason) {
       return "the answer was forgotten";
     case Reason::kConditionFalse:
       return "a condition does not hold";
+    case Reason::kKeysApart:
+      return "the keys lie in different tablets";
     case Reason::kNotOfRows:
       return "an error that operations on rows do not have";
   }

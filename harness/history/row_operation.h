@@ -43,6 +43,7 @@ enum class Reason : uint8_t {
   kSessionClosed,   // the client was fenced
   kStale,           // answered before, and forgotten
   kConditionFalse,  // a condition of the operations did not hold
+  kKeysApart,       // a split has put the keys of a batch into different tablets
   kNotOfRows        // what only the catalogue's operations are refused for, or a malformed request
 };
 // "the table is gone"; empty for kNone.

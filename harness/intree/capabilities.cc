@@ -1,6 +1,12 @@
 #include "harness/intree/capabilities.h"
 
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "harness/intree/message_kinds.h"
 #include "sut/base/bugs.h"
+#include "sut/base/check.h"
 #include "sut/base/probe.h"
 #include "sut/runtime/node_options.h"
 #include "sut/tablet/partition.h"
@@ -52,10 +58,37 @@ Phase EndedBy(Probe probe) {
   }
 }
 
-bool IsOfMembership(Probe probe) {
-  return probe == Probe::kBootstrapBegun || probe == Probe::kMemberAdded || probe == Probe::kMemberPromoted ||
-         probe == Probe::kMemberRemoved || probe == Probe::kReplicaDeleted ||
-         sut::ProbeName(probe).starts_with("tablet.split.");
+// The first entry that the probe's name begins with counts.
+plan::Activity ActivityOf(std::string_view probe) {
+  using enum plan::Activity;
+  constexpr std::pair<std::string_view, plan::Activity> kByName[] = {
+      {"raft.log.appended", kNone},
+      {"raft.log.synced", kNone},
+      {"raft.log.compacted", kFlush},
+      {"raft.transfer.", kLeaderMove},
+      {"raft.", kElection},
+      {"tablet.store.flushed", kFlush},
+      {"tablet.store.", kRecovery},
+      {"node.recovery.", kRecovery},
+      {"tablet.install.", kInstall},
+      {"tablet.snapshot.", kCreate},
+      {"master.reconcile.", kCreate},
+      {"tablet.restore.", kRestore},
+      {"tablet.drop.", kDelete},
+      {"tablet.adopt.", kImport},
+      {"master.placement.", kImport},
+      {"tablet.closed", kDropTable},
+      {"tablet.removal.", kDropTable},
+      {"tablet.bootstrap.", kChangeGroup},
+      {"tablet.member.", kChangeGroup},
+      {"tablet.replica.", kChangeGroup},
+      {"tablet.split.", kSplit},
+      {"master.schedule.", kSchedule},
+  };
+  const auto* found =
+      std::ranges::find_if(kByName, [probe](const auto& entry) { return probe.starts_with(entry.first); });
+  SUT_CHECK(found != std::end(kByName), "a probe belongs to no activity");
+  return found->second;
 }
 
 std::vector<plan::ProbeInfo> ProbeInfos() {
@@ -71,7 +104,8 @@ std::vector<plan::ProbeInfo> ProbeInfos() {
                                : probe == Probe::kStoreOpened ? Event::kStoreOpened
                                                               : Event::kOther,
                       .is_frequent = probe == Probe::kEntriesAppended || probe == Probe::kEntriesSynced,
-                      .of_membership = IsOfMembership(probe)});
+                      .activity = ActivityOf(sut::ProbeName(probe)),
+                      .is_of_master = sut::ProbeName(probe).starts_with("master.")});
   }
   return probes;
 }
@@ -133,6 +167,7 @@ plan::Capabilities MakeCapabilities() {
   can.tuning = Tunings();
   can.log_kept = sut::NodeOptions().log_retention_entries;
   can.probes = ProbeInfos();
+  can.message_kinds = MessageKindNames();
   can.planted_bugs = BugNames();
   can.reports_applies = true;
   return can;

@@ -15,11 +15,20 @@ IntreeCluster::IntreeCluster(const plan::Plan& plan, int64_t recovery_us_max)
 uint64_t IntreeCluster::Invoke(Call call, CallDone done) {
   std::vector<history::Kind> kinds;
   for (const Operation& operation : call.operations) kinds.push_back(operation.kind);
-  return Send(
-      {call.session, call.object, RequestOf(call), call.deadline_us, call.identity},
-      [this, object = call.object, kinds = std::move(kinds), done = std::move(done)](const sut::CallResult& result) {
-        done(kinds.front() == history::Kind::kScan ? ScanResultOf(object, result) : CallResultOf(kinds, result));
+  const PlannedTablet& first = *ids_.Find(ids_.Tablet(call.object));
+  const bool is_across_split =
+      kinds.size() > 1 && std::ranges::any_of(call.operations, [&](const Operation& operation) {
+        return ids_.ObjectOfKey(first, operation.key) != call.object;
       });
+  return Send({call.session, call.object, RequestOf(call), call.deadline_us, call.identity},
+              [this, object = call.object, is_across_split, kinds = std::move(kinds),
+               done = std::move(done)](const sut::CallResult& result) {
+                CallResult told =
+                    kinds.front() == history::Kind::kScan ? ScanResultOf(object, result) : CallResultOf(kinds, result);
+                if (is_across_split && result.reply.code() == sut::proto::TABLET_SPLIT)
+                  told.reason = history::Reason::kKeysApart;
+                done(told);
+              });
 }
 
 CallResult IntreeCluster::ScanResultOf(uint32_t object, sut::CallResult result) const {
@@ -94,6 +103,7 @@ void IntreeCluster::AskCatalogue(CatalogueCall call, CatalogueDone done) {
   // The clocks of real servers are slower than the plan's, and take no interval below a second. A schedule then keeps
   // its snapshots for longer than the plan says, which breaks no promise.
   for (int64_t* duration_us : {&call.interval_us, &call.retention_us}) {
+    if (*duration_us == 0) continue;
     *duration_us = std::max<int64_t>(1'000'000, static_cast<int64_t>(NodeClockUs(*duration_us) - NodeClockUs(0)));
   }
   sut::proto::Request request = RequestOf(call, ids_);
@@ -102,7 +112,12 @@ void IntreeCluster::AskCatalogue(CatalogueCall call, CatalogueDone done) {
     request.mutable_catalogue()->mutable_restore_snapshot()->set_time(time);
   }
   Send({call.session, check::kMasterObject, std::move(request), call.deadline_us, call.identity},
-       [this, done = std::move(done)](const sut::CallResult& result) { done(CatalogueResultOf(result, ids_)); });
+       [this, done = std::move(done)](const sut::CallResult& result) {
+         CatalogueResult told = CatalogueResultOf(result, ids_);
+         // Servers with slower clocks were not asked for the plan's own times.
+         if (NodeClockUs(1'000'000) - NodeClockUs(0) != 1'000'000) told.rhythms.clear();
+         done(told);
+       });
 }
 
 void IntreeCluster::CommitFence(const Fence& fence, CallDone done) {
@@ -140,7 +155,7 @@ void IntreeCluster::Maintain(uint32_t node, uint32_t object, MaintenanceKind kin
 
 void IntreeCluster::MoveLeader(uint32_t object, uint32_t from, uint32_t to) {
   sut::proto::Maintenance maintenance;
-  maintenance.set_kind(sut::proto::Maintenance::TRANSFER_LEADER);
+  maintenance.set_kind(to == 0 ? sut::proto::Maintenance::STEP_DOWN : sut::proto::Maintenance::TRANSFER_LEADER);
   maintenance.set_target_node(to);
   SendMaintenance(from, object, maintenance);
 }

@@ -142,8 +142,11 @@ void TakeSnapshotList(const sut::proto::Reply::SnapshotList& list, const PlanIds
         listed.state != CatalogueState::kCreating && !info.tablets().empty() && info.tablets(0).has_op();
     out->scheduled.push_back({listed.number, ScheduleNumberOf(info.schedule(), ids), listed.state, was_complete});
   }
-  for (const sut::proto::ScheduleInfo& info : list.schedules())
+  for (const sut::proto::ScheduleInfo& info : list.schedules()) {
     out->schedules.push_back(ScheduleNumberOf(info.id(), ids));
+    out->rhythms.push_back(
+        {out->schedules.back(), static_cast<int64_t>(info.interval_us()), static_cast<int64_t>(info.retention_us())});
+  }
   for (const sut::proto::RestorationInfo& info : list.restorations()) {
     const auto id = sut::IdFromBytes<sut::RestorationId>(info.id());
     CatalogueOperation::Listed listed;

@@ -27,6 +27,8 @@ bool Capabilities::can(faults::Need need) const {
       return can(Ability::kClockFault);
     case faults::Need::kChangeReplicas:
       return can(Ability::kChangeReplicas);
+    case faults::Need::kSingleMessages:
+      return !message_kinds.empty();
   }
   return false;
 }

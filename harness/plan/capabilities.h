@@ -89,6 +89,24 @@ struct CommandFamily {
   std::vector<Needs> needs = {};
 };
 
+// The work of several steps that a probe is a part of.
+enum class Activity : uint8_t {
+  kNone,
+  kElection,
+  kLeaderMove,
+  kFlush,
+  kRecovery,
+  kInstall,
+  kCreate,
+  kRestore,
+  kDelete,
+  kImport,
+  kDropTable,
+  kChangeGroup,
+  kSplit,
+  kSchedule,
+};
+
 // A named point in the code of the system's nodes.
 struct ProbeInfo {
   std::string name;
@@ -97,7 +115,8 @@ struct ProbeInfo {
   enum class Event : uint8_t { kOther, kLeaderElected, kLeaderSteppedDown, kStoreOpened };
   Event event = Event::kOther;  // counted in every run
   bool is_frequent = false;     // hit by every entry of a log: timelines leave it out
-  bool of_membership = false;   // hit only by changes of who is in a group, or by splits
+  Activity activity = Activity::kNone;
+  bool is_of_master = false;
 };
 
 // How a table is divided into tablets: each tablet owns a range of hashes.
@@ -177,8 +196,9 @@ struct Capabilities {
   // Entries that a leader keeps for followers that lag, unless the plan sets it. A follower that misses more needs a
   // snapshot. 0: unknown.
   uint64_t log_kept = 0;
-  std::vector<ProbeInfo> probes = {};          // a probe's number is its position; see harness/cluster/probes.h
-  std::vector<std::string> planted_bugs = {};  // names that Plan::bugs may contain
+  std::vector<ProbeInfo> probes = {};           // a probe's number is its position; see harness/cluster/probes.h
+  std::vector<std::string> message_kinds = {};  // empty unless faults can strike single messages
+  std::vector<std::string> planted_bugs = {};   // names that Plan::bugs may contain
 
   // --- What the judges can expect.
   bool has_driver = false;                    // a program that is not part of Holdfast tells how operations ended

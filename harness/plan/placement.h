@@ -13,6 +13,9 @@
 
 namespace holdfast::plan {
 
+// The keys that loads write are this and a number.
+inline constexpr char kLoadKeyPrefix[] = "load-";
+
 // The nodes that hold a replica of the object at the start, in the order of placement: round robin, one node on for
 // each tablet. check::kMasterObject is the master's group.
 std::vector<uint32_t> NodesOfObject(const Plan& plan, uint32_t object);

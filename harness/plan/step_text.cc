@@ -12,7 +12,9 @@ std::string WhenText(const When& when, faults::Words words) {
   const std::string where = when.has_target() ? absl::StrCat(" on ", faults::TargetText(when.target(), words)) : "";
   const std::string later =
       when.changes_later() > 0 ? absl::StrCat(", ", when.changes_later(), " changes of the disk later") : "";
-  return absl::StrCat("at ", when.probe(), where, nth, later, ": ");
+  const std::string of = when.has_of() ? faults::OfGroupText(false, when.of().table(), when.of().tablet(), words) : "";
+  const std::string times = when.times() > 1 ? absl::StrCat(", at ", when.times(), " hits in a row") : "";
+  return absl::StrCat("at ", when.probe(), of, where, nth, later, times, when.at_once() ? ", at once" : "", ": ");
 }
 
 }  // namespace

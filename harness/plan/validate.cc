@@ -223,10 +223,15 @@ absl::Status StepChecker::Check(const Step& step) {
   if (absl::Status status = so_far_.CheckDelay("gap_us", step.gap_us()); !status.ok()) return status;
   duration_us_ += step.gap_us();
   if (duration_us_ > kDurationUsMax) return Refuse("the plan is longer than an hour");
+  so_far_.is_fault_at_probe = false;
   if (step.has_when()) {
-    if (absl::Status status = CheckWhen(step.when()); !status.ok()) return status;
-    if (step.when().changes_later() > 0 && !step.fault().has_crash())
-      return Refuse("changes_later is only for crashes");
+    const When& when = step.when();
+    if (absl::Status status = CheckWhen(when); !status.ok()) return status;
+    if (when.changes_later() > 0 && !step.fault().has_crash()) return Refuse("changes_later is only for crashes");
+    if (when.times() > 1 && !step.has_fault()) return Refuse("times is only for faults");
+    if (when.at_once() && !step.fault().has_disk()) return Refuse("at_once is only for faults of disks");
+    if (when.has_of() && step.fault().has_crash()) return Refuse("a crash strikes at the hit of any tablet");
+    so_far_.is_fault_at_probe = step.has_fault();
   }
   return CheckAction(step, &so_far_);
 }
@@ -240,6 +245,8 @@ absl::Status StepChecker::CheckWhen(const When& when) const {
                                         : absl::StrCat("there are: ", absl::StrJoin(system.probes, ", ", name)));
   }
   if (when.nth() > 1000) return Refuse("nth is ", when.nth(), ", more than 1000");
+  if (when.times() > 1000) return Refuse("times is ", when.times(), ", more than 1000");
+  if (absl::Status status = so_far_.CheckTablet(when.of().table(), when.of().tablet()); !status.ok()) return status;
   if (when.changes_later() > 1000) return Refuse("changes_later is ", when.changes_later(), ", more than 1000");
   if (absl::Status status = so_far_.CheckDelay("deadline_us", when.deadline_us()); !status.ok()) return status;
   return when.has_target() ? so_far_.CheckTarget(when.target()) : absl::OkStatus();

@@ -28,7 +28,7 @@ absl::Status ProcessLinks::Impose(uint64_t id, const Links& links, const faults:
   if (rule.cut) proxies_->Cut(id, known);
   if (!links.empty() && rule.delay_factor > 1) proxies_->Slow(id, known, DelayUs(rule.delay_factor));
   Apply();
-  if (rule.loss_permille + rule.duplicate_permille + rule.reorder_permille > 0) {
+  if (rule.loss_permille + rule.duplicate_permille + rule.reorder_permille > 0 || rule.of_kind) {
     status.Update(absl::UnimplementedError("loss, duplication and reordering of messages: TCP has none"));
   }
   return status;

@@ -13,6 +13,7 @@ ProcessSystem::ProcessSystem(ProcessOptions options)
       "rows in the memory of a running node: its disk is judged, as its death at that moment would leave it; a quiet "
       "cluster is flushed first",
   };
+  capabilities_.message_kinds.clear();
   if (!options_.older_binary.empty()) {
     // The servers of f28a2bb neither split tablets nor change schedules (docs/upgrading.md).
     capabilities_.abilities.erase(plan::Ability::kSplits);

@@ -154,6 +154,19 @@ void AddNames(const Names& names, Html* html) {
   html->Raw("</ul>");
 }
 
+void AddPairs(const Coverage& coverage, Html* html) {
+  if (coverage.pairs_possible() == 0) return;
+  html->Write(
+      "<h3>Phases and disturbances</h3><p><strong>{} of {}</strong> of a probe and a fault or request were reached. "
+      "New "
+      "plans prefer the others.</p>",
+      uint64_t{coverage.pairs_met()}, Counted(coverage.pairs_possible(), "pair"));
+  if (coverage.pairs_never_met().empty()) return;
+  html->Raw("<details><summary>The first pairs that were never reached</summary>");
+  AddNames(coverage.pairs_never_met(), html);
+  html->Raw("</details>");
+}
+
 // Rare ones first, since they are what the next campaign may miss.
 void AddReachedProbes(const Coverage& coverage, Html* html) {
   std::vector<const Coverage::Probe*> probes;
@@ -213,6 +226,7 @@ Html CoverageSection(const Campaign& campaign) {
       "<section id=\"exercised\" aria-labelledby=\"exercised-title\"><h2 id=\"exercised-title\">What was "
       "exercised</h2>");
   AddHeatMap(coverage, &html);
+  AddPairs(coverage, &html);
   AddCommands(coverage, &html);
   if (!coverage.missed().empty()) {
     html.Raw("<h3>Demanded and not reached</h3><p>The profiles of this campaign ask for these:</p>");

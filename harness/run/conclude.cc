@@ -123,6 +123,7 @@ Result Conclude(RunContext* run, bool keep_history) {
   for (const std::string& what : run->system.not_watched) result.add_not_watched(what);
   for (const std::string& what : run->cluster->Refused()) ++(*result.mutable_refused())[what];
   for (const auto& [cell, count] : run->coverage.cells()) (*result.mutable_cells())[cell] = count;
+  for (std::string& pair : run->pairs.Met()) result.add_pairs(std::move(pair));
   result.mutable_commands()->insert(run->commands.pairs().begin(), run->commands.pairs().end());
   for (const auto& [fault, times] : run->recovery.times()) (*result.mutable_recoveries())[fault] = times;
   if (keep_history) result.set_history_jsonl(history::ToJsonl(history, {.model = "snapshot-map", .initial = {}}));

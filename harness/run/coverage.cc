@@ -72,7 +72,7 @@ void CoverageTracker::OnNodeUp(uint32_t node) {
 }
 
 void CoverageTracker::Strike(uint32_t node, const std::string& fault) {
-  if (on_fault_) on_fault_(fault);
+  if (on_fault_) on_fault_(node, fault);
   std::set<Phase> met;
   if (const auto replicas = phases_.find(node); replicas != phases_.end()) {
     for (const auto& [object, phase] : replicas->second) met.insert(phase);

@@ -48,7 +48,8 @@ class CoverageTracker {
   void OnNodeUp(uint32_t node);
 
   // Called for every fault that strikes a node. May be empty.
-  void set_on_fault(std::function<void(const std::string& fault)> on_fault) { on_fault_ = std::move(on_fault); }
+  using OnFault = std::function<void(uint32_t node, const std::string& fault)>;
+  void set_on_fault(OnFault on_fault) { on_fault_ = std::move(on_fault); }
 
   // Called when a fault that lasts begins to hold a node, and when it ends. May be empty.
   using OnLasting = std::function<void(uint32_t node, const std::string& fault, bool begins)>;
@@ -66,7 +67,7 @@ class CoverageTracker {
 
  private:
   const plan::Capabilities& system_;
-  std::function<void(const std::string& fault)> on_fault_;
+  OnFault on_fault_;
   OnLasting on_lasting_;
   struct Lasting {
     uint32_t node;

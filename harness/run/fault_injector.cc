@@ -53,6 +53,7 @@ class FaultInjector::Striking final : public faults::Injector {
     all_.Impose(links, rule, shown_as, step_);
     all_.EndLater(step_, heal_after_us);
   }
+  void RepeatRequests(uint32_t node, uint32_t each) override { all_.RepeatRequests(node, each, step_); }
   void BreakDisk(uint32_t node, const faults::DiskFault& fault, uint64_t heal_after_us) override {
     all_.BreakDisk(node, fault, step_);
     all_.EndLater(step_, heal_after_us);
@@ -90,7 +91,11 @@ void FaultInjector::Begin() {
 }
 
 void FaultInjector::Strike(const plan::Step& step, uint32_t number) {
-  if (step.has_when()) return ArmCrash(step, number);
+  if (step.has_when()) {
+    const auto wait_us = static_cast<int64_t>(step.when().deadline_us());
+    return ArmCrash(step, number, 0, run_->cluster->NowUs() + (wait_us > 0 ? wait_us : kWhenDeadlineUs));
+  }
+  if (rules_.contains(number) || disk_faults_.contains(number) || clock_faults_.contains(number)) return;
   const faults::FaultKind* kind = faults::FindKind(step.fault());
   if (kind != nullptr) kind->Strike(step.fault(), NewStriking(step, number));
 }
@@ -101,10 +106,7 @@ FaultInjector::Striking* FaultInjector::NewStriking(const plan::Step& step, uint
 
 void FaultInjector::EndAll() {
   has_ended_ = true;
-  for (const auto& [id, armed] : std::exchange(armed_, {})) {
-    run_->cluster->probes()->DisarmProbeCrash(id);
-    run_->notes.Missed(armed.step, run_->system.probes[armed.probe].name, armed.nth, armed.hits);
-  }
+  while (!armed_.empty()) Disarm(armed_.begin()->first);
   while (!rules_.empty()) End(*rules_.begin());
   while (!paused_.empty()) Resume(paused_.begin()->first);
   while (!disk_faults_.empty()) End(disk_faults_.begin()->first);
@@ -137,28 +139,30 @@ void FaultInjector::EndLater(uint32_t step, uint64_t after_us) {
 
 // --- Nodes -----------------------------------------------------------------------------------------------------------
 
-void FaultInjector::ArmCrash(const plan::Step& step, uint32_t number) {
+void FaultInjector::ArmCrash(const plan::Step& step, uint32_t number, uint32_t struck, int64_t deadline_us) {
   const fault::Crash& crash = step.fault().crash();
   if (!run_->notes.Has(run_->cluster->probes(), "probes")) return;
   Striking* const striking = NewStriking(step, number);
   Probes::ProbeCrash armed;
   armed.probe = *run_->system.ProbeNumber(step.when().probe());
-  armed.nth = std::max(1u, step.when().nth());
-  armed.changes_later = step.when().changes_later();
+  armed.nth = struck > 0 ? 1 : std::max(1u, step.when().nth());
+  armed.changes_later = (struck + 1) * step.when().changes_later();
   armed.kind = crash.kind();
-  armed.salt = step.salt();
+  armed.salt = step.salt() + struck;
   if (step.when().has_target()) {
     armed.node = faults::NodeOrNoEffect(step.when().target(), striking);
     if (!armed.node) return;
   }
   const auto id = std::make_shared<uint64_t>(0);
   const auto arm = [&] {
-    return run_->cluster->probes()->ArmProbeCrash(armed, [this, id, kind = armed.kind, crash, striking](uint32_t node) {
+    return run_->cluster->probes()->ArmProbeCrash(armed, [=, this, kind = armed.kind, &step](uint32_t node) {
       armed_.erase(*id);
       counters()->set_probe_crashes_struck(counters()->probe_crashes_struck() + 1);
       CountCrash(node, kind);
       RestartLater(node, crash.restart_after_us());
       faults::CrashAgain(node, crash, striking->salt(), 1, striking);
+      const bool goes_on = struck + 1 < step.when().times() && !has_ended_ && run_->cluster->NowUs() < deadline_us;
+      if (goes_on) ArmCrash(step, number, struck + 1, deadline_us);
     });
   };
   absl::StatusOr<uint64_t> armed_id = arm();
@@ -168,17 +172,18 @@ void FaultInjector::ArmCrash(const plan::Step& step, uint32_t number) {
   }
   if (!run_->notes.Take(armed_id.status())) return;
   *id = *armed_id;
-  armed_[*id] = {.step = number, .probe = armed.probe, .node = armed.node, .nth = armed.nth};
-  const int64_t deadline_us =
-      step.when().deadline_us() > 0 ? static_cast<int64_t>(step.when().deadline_us()) : kWhenDeadlineUs;
-  run_->cluster->At(run_->cluster->NowUs() + deadline_us, [this, id] {
-    const auto missed = armed_.extract(*id);
-    if (missed.empty()) return;
-    run_->cluster->probes()->DisarmProbeCrash(*id);
-    const ArmedCrash& late = missed.mapped();
-    run_->notes.Missed(late.step, run_->system.probes[late.probe].name, late.nth, late.hits);
-    counters()->set_probe_crashes_missed(counters()->probe_crashes_missed() + 1);
+  armed_[*id] = {.step = number, .probe = armed.probe, .node = armed.node, .nth = armed.nth, .has_struck = struck > 0};
+  run_->cluster->At(deadline_us, [this, id] {
+    if (!armed_.contains(*id)) return;
+    if (!armed_.at(*id).has_struck) counters()->set_probe_crashes_missed(counters()->probe_crashes_missed() + 1);
+    Disarm(*id);
   });
+}
+
+void FaultInjector::Disarm(uint64_t id) {
+  const ArmedCrash late = armed_.extract(id).mapped();
+  run_->cluster->probes()->DisarmProbeCrash(id);
+  if (!late.has_struck) run_->notes.Missed(late.step, run_->system.probes[late.probe].name, late.nth, late.hits);
 }
 
 void FaultInjector::Crash(uint32_t node, fault::Crash::Kind kind, uint64_t salt, uint64_t restart_after_us) {
@@ -278,6 +283,16 @@ void FaultInjector::Impose(const faults::Links& links, const faults::LinkRule& r
     if (is_struck) run_->coverage.Begin(step, node, shown_as);
   }
   rules_.insert(step);
+}
+
+void FaultInjector::RepeatRequests(uint32_t node, uint32_t each, uint32_t step) {
+  if (!run_->notes.Has(run_->cluster->network(), "faults of the network")) return;
+  if (!run_->cluster->IsUp(node)) return run_->notes.Idle(step, absl::StrCat("node ", node, " was down"));
+  const absl::StatusOr<size_t> repeated = run_->cluster->network()->RepeatRequests(node, each);
+  if (!run_->notes.Take(repeated.status())) return;
+  if (*repeated == 0) return run_->notes.Idle(step, absl::StrCat("node ", node, " had got no request yet"));
+  counters()->set_network_faults(counters()->network_faults() + 1);
+  run_->coverage.Strike(node, "repeated-requests");
 }
 
 bool FaultInjector::IsDamaged(uint32_t node) const {

@@ -38,7 +38,8 @@ class FaultInjector {
 
   // Makes the network and the disks as the plan's world says.
   void Begin();
-  // Carries out the fault of this step. A crash that waits for a probe is armed.
+  // Carries out the fault of this step. A crash that waits for a probe is armed. Nothing happens while the
+  // fault of the same step lasts.
   void Strike(const plan::Step& step, uint32_t number);
   // Ends all faults. Nodes that are down stay down.
   void EndAll();
@@ -66,13 +67,17 @@ class FaultInjector {
     uint32_t probe = 0;
     std::optional<uint32_t> node = {};  // nullopt: any
     uint32_t nth = 1;
-    uint32_t hits = 0;  // so far
+    uint32_t hits = 0;        // so far
+    bool has_struck = false;  // at an earlier hit
   };
 
   static constexpr int64_t kWhenDeadlineUs = 10'000'000;
 
   Striking* NewStriking(const plan::Step& step, uint32_t number);
-  void ArmCrash(const plan::Step& step, uint32_t number);
+  // `struck`: so many crashes of the step have struck already. The step outlives the injector.
+  void ArmCrash(const plan::Step& step, uint32_t number, uint32_t struck, int64_t deadline_us);
+  void Disarm(uint64_t id);
+  void RepeatRequests(uint32_t node, uint32_t each, uint32_t step);
   void CountCrash(uint32_t node, fault::Crash::Kind kind);
   void Pause(uint32_t node, const fault::Pause& pause, uint32_t step);
   void Resume(uint32_t node);

@@ -27,6 +27,7 @@
 #include "harness/plan/tablet_map.h"
 #include "harness/run/command_coverage.h"
 #include "harness/run/coverage.h"
+#include "harness/run/pair_coverage.h"
 #include "harness/run/recovery/recovery.h"
 #include "harness/run/result.pb.h"
 #include "harness/run/run_recorder.h"
@@ -89,6 +90,7 @@ struct RunContext {
   check::JudgePanel judges;
   Timeline timeline;
   CoverageTracker coverage;
+  PairCoverage pairs{system};
   CommandCoverage commands;
   RecoveryTracker recovery;
   const StepNotes notes;

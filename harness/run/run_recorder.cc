@@ -278,6 +278,7 @@ void RunRecorder::CompleteCatalogue(Position position, const CatalogueResult& re
       record.restorations = result.restorations;
       record.schedules = result.schedules;
       record.scheduled = result.scheduled;
+      record.rhythms = result.rhythms;
       return OnList(record);
     case CatalogueOperation::Kind::kListTables:
       if (refused) return;

@@ -8,11 +8,13 @@
 #include "harness/check/evidence.h"
 #include "harness/cluster/moments.h"
 #include "harness/cluster/replicas.h"
+#include "harness/plan/pairs.h"
 #include "harness/plan/step_text.h"
 #include "harness/run/conclude.h"
 #include "harness/run/epilogue.h"
 #include "harness/run/state_text.h"
 #include "harness/run/steps/maintenance_steps.h"
+#include "harness/run/steps/step_objects.h"
 
 namespace holdfast::run {
 namespace {
@@ -85,7 +87,7 @@ Runner::Runner(const plan::Plan& plan, const plan::Capabilities& system, RunnerO
       tables_(&run_),
       membership_(&run_),
       faults_(&run_, [this](const fault::DiskLoss& loss, uint32_t step) { return membership_.LoseDisk(loss, step); }),
-      triggers_(&run_, [this](const plan::Step& step, uint32_t number) { CarryOut(step, number); }),
+      triggers_(&run_, [this](const plan::Step& step, uint32_t number) { Disturb(step, number); }),
       recovery_(&run_, {.clients = &clients_, .snapshots = &snapshots_, .tables = &tables_, .readers = &readers_}) {
   run_.changes_a_row = options.changes_a_row;
 }
@@ -98,19 +100,7 @@ Result Runner::Run(Cluster* cluster) {
   run_.recovery_us_max = cluster->RecoveryUsMax();
   run_.recorder.set_clock([cluster] { return cluster->NowUs(); }, cluster->ClockErrorUs());
   run_.result.mutable_counters()->set_plans(1);
-  run_.coverage.set_on_fault([this](const std::string& fault) {
-    run_.commands.OnEvent(fault);
-    if (!run_.is_healing) run_.recovery.OnFault(fault, run_.cluster->NowUs());
-  });
-  if (run_.timeline.keeps_events()) {
-    run_.coverage.set_on_lasting([this](uint32_t node, const std::string& fault, bool begins) {
-      TimelineEvent event = EventOf(begins ? TimelineEvent::FAULT_BEGINS : TimelineEvent::FAULT_ENDS, node);
-      event.set_fault(fault);
-      run_.timeline.AddEvent(run_.cluster->NowUs(),
-                             absl::StrCat("node ", node, ": the fault ", fault, begins ? " begins" : " ends"),
-                             std::move(event));
-    });
-  }
+  FollowFaults();
   if (absl::Status status = cluster->Start(); !status.ok()) {
     Report(&run_, check::WithReason("start.fails", {}, std::string(status.message())));
     return Conclude(&run_, keep_history_);
@@ -142,6 +132,25 @@ Result Runner::Run(Cluster* cluster) {
   faults_.NoteDisks();
   for (const uint32_t probe : first_probes_) run_.result.add_first_probes(run_.system.probes[probe].name);
   return Conclude(&run_, keep_history_);
+}
+
+void Runner::FollowFaults() {
+  // A fault of a disk meets a phase only when it strikes an operation, see OnDiskStruck.
+  run_.coverage.set_on_fault([this](uint32_t node, const std::string& fault) {
+    run_.commands.OnEvent(fault);
+    if (!run_.is_healing) run_.recovery.OnFault(fault, run_.cluster->NowUs());
+    const bool is_crash = fault == "process-death" || fault == "power-loss";
+    if (CountsPairs() && fault != "disk") run_.pairs.OnFault(node, fault, is_crash, run_.cluster->NowUs());
+  });
+  run_.coverage.set_on_lasting([this](uint32_t node, const std::string& fault, bool begins) {
+    if (fault != "disk") run_.pairs.OnLasting(node, fault, begins);
+    if (!run_.timeline.keeps_events()) return;
+    TimelineEvent event = EventOf(begins ? TimelineEvent::FAULT_BEGINS : TimelineEvent::FAULT_ENDS, node);
+    event.set_fault(fault);
+    run_.timeline.AddEvent(run_.cluster->NowUs(),
+                           absl::StrCat("node ", node, ": the fault ", fault, begins ? " begins" : " ends"),
+                           std::move(event));
+  });
 }
 
 void Runner::EndNow() {
@@ -215,7 +224,16 @@ void Runner::Execute(const plan::Step& step, uint32_t number) {
                       absl::StrCat("step ", number, waits ? " waits: " : ": ", plan::StepText(step, run_.words)),
                       std::move(event));
   }
-  waits ? triggers_.Arm(step, number) : CarryOut(step, number);
+  waits ? triggers_.Arm(step, number) : Disturb(step, number);
+}
+
+void Runner::Disturb(const plan::Step& step, uint32_t number) {
+  const int idle_steps = run_.result.idle_steps_size();
+  CarryOut(step, number);
+  const std::string name = plan::RequestName(step);
+  if (name.empty() || run_.result.idle_steps_size() > idle_steps) return;
+  run_.pairs.OnRequest(
+      name, [&](uint32_t object) { return IsAbout(run_, step, object); }, run_.cluster->NowUs());
 }
 
 // What a step can't do at its moment, for example because its node is down already, it leaves undone. So a plan stays
@@ -225,6 +243,7 @@ void Runner::CarryOut(const plan::Step& step, uint32_t number) {
     case plan::Step::kClient:
       return CarryOutClient(step, number);
     case plan::Step::kSnapshot:
+      if (imports_.NamesAwaitedImport(step)) return run_.notes.Idle(number, "the snapshot was not imported yet");
       return snapshots_.Execute({.operation = step.snapshot(),
                                  .step = number,
                                  .deadline_us = run_.cluster->NowUs() + kPatientUs,
@@ -320,7 +339,8 @@ void Runner::OnProbe(uint32_t node, uint32_t probe, std::optional<uint32_t> obje
   if (info.event == Event::kStoreOpened) counters->set_store_openings(counters->store_openings() + 1);
   run_.coverage.OnProbe(node, probe, object);
   faults_.OnProbe(node, probe);
-  triggers_.OnProbe(node, probe);
+  if (CountsPairs()) run_.pairs.OnProbe(node, probe, object, run_.cluster->NowUs());
+  triggers_.OnProbe(node, probe, object);
   if (keep_first_probes_ && is_up_ && std::ranges::find(first_probes_, probe) == first_probes_.end()) {
     first_probes_.push_back(probe);
   }
@@ -357,5 +377,9 @@ void Runner::OnNodeUp(uint32_t node) {
 void Runner::OnViolation(const check::Violation& violation) { Report(&run_, violation); }
 
 void Runner::OnDiskStop(uint32_t node, const std::string& reason) { faults_.OnDiskStop(node, reason); }
+
+void Runner::OnDiskStruck(uint32_t node, bool is_slow) {
+  if (CountsPairs()) run_.pairs.OnFault(node, is_slow ? plan::kSlowDisk : "disk", true, run_.cluster->NowUs());
+}
 
 }  // namespace holdfast::run

@@ -64,8 +64,13 @@ class Runner : public ClusterObserver {
   void OnNodeUp(uint32_t node) override;
   void OnViolation(const check::Violation& violation) override;
   void OnDiskStop(uint32_t node, const std::string& reason) override;
+  void OnDiskStruck(uint32_t node, bool is_slow) override;
 
  private:
+  // Passes on what faults do to those who count or show it.
+  void FollowFaults();
+  // Pairs count from the first step until all faults end.
+  bool CountsPairs() const { return is_up_ && !run_.is_healing; }
   void Chaos();
   void Heal();
   // Ends the run with a last look, see RunnerOptions::last_event.
@@ -74,6 +79,8 @@ class Runner : public ClusterObserver {
   void OnChange();
 
   void Execute(const plan::Step& step, uint32_t number);
+  // Carries the step out, and counts the phases that it meets.
+  void Disturb(const plan::Step& step, uint32_t number);
   void CarryOut(const plan::Step& step, uint32_t number);
   void CarryOutClient(const plan::Step& step, uint32_t number);
   // A call that changed rows was confirmed.

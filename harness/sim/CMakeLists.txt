@@ -6,6 +6,7 @@ set(sim_sources
   group_watch.cc
   node_text.cc
   armed_crashes.cc
+  request_log.cc
   sim_clients.cc
   sim_cluster.cc
   sim_directory_tree.cc

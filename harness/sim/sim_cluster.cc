@@ -31,9 +31,18 @@ constexpr uint64_t kNodeSalt = 12;
 // A duplicate of a refused request may be executed later, so that a refusal proves something only without duplicates.
 // Every kind of fault that duplicates messages of clients belongs here.
 bool PlanDuplicates(const plan::Plan& plan) {
-  return plan.world().duplicate_permille() > 0 ||
-         std::any_of(plan.steps().begin(), plan.steps().end(),
-                     [](const plan::Step& step) { return step.fault().weather().duplicate_permille() > 0; });
+  return plan.world().duplicate_permille() > 0 || std::ranges::any_of(plan.steps(), [](const plan::Step& step) {
+           const fault::Fault& fault = step.fault();
+           const bool doubles =
+               fault.has_unlucky_messages() && fault.unlucky_messages().effect() == fault::UnluckyMessages::DOUBLED;
+           return fault.weather().duplicate_permille() > 0 || doubles || fault.has_repeated_requests();
+         });
+}
+
+bool NeedsMessageKinds(const plan::Plan& plan) {
+  return std::ranges::any_of(plan.steps(), [](const plan::Step& step) {
+    return step.fault().has_unlucky_messages() || step.fault().has_repeated_requests();
+  });
 }
 
 SimClients::Options ClientOptions(const plan::Plan& plan, const sut::NodeOptions& node_options) {
@@ -72,7 +81,8 @@ SimCluster::SimCluster(const plan::Plan& plan, const sut::NodeOptions& node_opti
       network_({.seed = sut::Mix({plan.seed(), kNetworkSalt}),
                 .nodes = plan.shape().nodes(),
                 .delay_us_median = SimFaults::kMessageDelayUs,
-                .straggler_us = static_cast<int64_t>(plan.world().straggler_us())},
+                .straggler_us = static_cast<int64_t>(plan.world().straggler_us()),
+                .knows_kinds = NeedsMessageKinds(plan)},
                &queue_, this),
       clients_(ClientOptions(plan, node_options), ids_, &queue_, &network_),
       groups_(plan_, ids_, &lines_, &nodes_),

@@ -117,6 +117,9 @@ class SimCluster final : public IntreeCluster,
   PointFate OnNodeMutation(SimNode& node, bool writes) override { return crashes_.OnMutation(node, writes); }
   PointFate OnNodeRead(SimNode& node) override { return crashes_.OnRead(node); }
   void OnNodeDelivery(SimNode& node) override { crashes_.OnDelivery(node); }
+  void OnNodeDiskStruck(SimNode& node, faults::DiskEffect effect) override {
+    observer_->OnDiskStruck(node.id().value, effect == faults::DiskEffect::kLatency);
+  }
   void OnNodeTorn(SimNode& node) override { crashes_.OnTorn(node); }
   void OnNodeSending(SimNode& node, sut::TabletId tablet, const sut::raft::Message& message) override {
     watch_.OnSending(node, tablet, message);

@@ -29,6 +29,9 @@ class SimFaults final : public Network, public Disks, public Clocks {
   // --- Network
   absl::Status Impose(uint64_t id, const Links& links, const faults::LinkRule& rule) override;
   void Mend(uint64_t id) override { network_->Mend(id); }
+  absl::StatusOr<size_t> RepeatRequests(uint32_t node, uint32_t each) override {
+    return network_->RepeatRequests({node}, each);
+  }
   absl::Status SetLatencies(const plan::World& world) override;
 
   // --- Disks

@@ -12,7 +12,7 @@ namespace holdfast::sim {
 namespace {
 
 // Salts of the draws that are made for one message.
-enum class Draw : uint64_t { kSlot = 1, kLoss, kDuplicate, kReorder, kDelay, kSecondDelay, kStraggle, kDamage };
+enum class Draw : uint64_t { kSlot = 1, kLoss, kDuplicate, kReorder, kDelay, kSecondDelay, kStraggle, kDamage, kKind };
 
 uint64_t Derive(uint64_t draw, Draw salt) { return sut::MixBits(draw ^ (static_cast<uint64_t>(salt) << 56)); }
 
@@ -58,6 +58,7 @@ void SimNetwork::Send(Link link, sut::LogicalIdentity identity, std::string enve
   const uint64_t slot = static_cast<uint64_t>(queue_->now_us() / kWeatherSlotUs);
   const uint64_t slot_draw = sut::Mix({options_.seed, static_cast<uint64_t>(Draw::kSlot), link_hash, slot});
   const uint64_t draw = sut::Mix({options_.seed, message_hash, occurrence});
+  if (options_.knows_kinds && !MeetKindRules(link, identity, Derive(draw, Draw::kKind), envelope)) return;
   if (Strikes(Derive(draw, Draw::kLoss), SlotLossPermille(rule.loss_permille, slot_draw))) {
     ++counters_.lost;
     return;
@@ -85,6 +86,35 @@ void SimNetwork::Send(Link link, sut::LogicalIdentity identity, std::string enve
   int64_t& last_arrival_us = last_arrival_us_[link_hash];
   last_arrival_us = std::max(last_arrival_us, queue_->now_us() + delay_us);
   ScheduleCopy(link, identity, last_arrival_us, std::move(envelope), is_damaged);
+}
+
+bool SimNetwork::MeetKindRules(Link link, sut::LogicalIdentity identity, uint64_t draw, const std::string& envelope) {
+  const MessageKinds::Kind kind = kinds_.Of(link.from.value, link.to.value, envelope);
+  if (kind.is_request) requests_.Add(link.to, kind.name, {link.from, identity, envelope});
+  const auto end_of = [](sut::NodeId end) {
+    return end.value >= kFirstClientAddress ? faults::kAllClients : end.value;
+  };
+  for (const auto& [id, rule] : rules_) {
+    const std::optional<faults::KindRule>& of_kind = rule.effect.of_kind;
+    if (!of_kind || of_kind->kind != kind.name || !Strikes(draw, of_kind->permille)) continue;
+    if (!rule.links.empty() && std::ranges::count(rule.links, std::pair(end_of(link.from), end_of(link.to))) == 0)
+      continue;
+    ++(of_kind->arrives_in_time ? counters_.duplicated : of_kind->arrives_late ? counters_.reordered : counters_.lost);
+    const uint64_t late_us = of_kind->late_us - sut::Below(sut::MixBits(draw), of_kind->late_us / 2 + 1);
+    const int64_t arrival_us = queue_->now_us() + options_.delay_us_median + static_cast<int64_t>(late_us);
+    if (of_kind->arrives_late) ScheduleCopy(link, identity, arrival_us, envelope);
+    return of_kind->arrives_in_time;
+  }
+  return true;
+}
+
+size_t SimNetwork::RepeatRequests(sut::NodeId to, uint32_t each) {
+  std::vector<RequestLog::Request> requests = requests_.Last(to, each);
+  for (RequestLog::Request& request : requests) {
+    ++counters_.duplicated;
+    ScheduleCopy({request.from, to}, request.identity, queue_->now_us(), std::move(request.envelope));
+  }
+  return requests.size();
 }
 
 void SimNetwork::Impose(uint64_t id, const faults::Links& links, const faults::LinkRule& rule) {

@@ -5,6 +5,7 @@
 //   `reordered` takes several times its delay and is overtaken.
 // - Loss and delays are constant per (link, time slot): a link has good and bad slots, and the asked loss is their
 // mean.
+// - A rule for one kind of messages loses them, delays them beyond later ones, or sends a late copy.
 // - A slow link still keeps the order of its messages.
 // - A link that is cut loses what is sent on it and what is under way on it.
 // - What a node sends to itself goes through the queue as well, quick, in order and never lost.
@@ -29,7 +30,9 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "faults/link_rule.h"
+#include "harness/intree/message_kinds.h"
 #include "harness/sim/event_queue.h"
+#include "harness/sim/request_log.h"
 #include "sut/base/ids.h"
 #include "sut/base/prng.h"
 #include "sut/runtime/seams.h"
@@ -67,6 +70,8 @@ class SimNetwork {
     int64_t delay_us_median = 0;  // 1..
     // Some duplicates come up to so much later than others: when what they ask for has long been done, and undone.
     int64_t straggler_us = 0;
+    // Rules for kinds and RepeatRequests need this. It costs a look into every message.
+    bool knows_kinds = false;
   };
   // The queue and the sink outlive the network.
   SimNetwork(const Options& options, EventQueue* queue, NetworkSink* sink);
@@ -87,6 +92,8 @@ class SimNetwork {
   // Does the work of Network::Impose. An address from kFirstClientAddress on stands for one client.
   void Impose(uint64_t id, const faults::Links& links, const faults::LinkRule& rule);
   void Mend(uint64_t id);
+  // Does the work of Network::RepeatRequests.
+  size_t RepeatRequests(sut::NodeId to, uint32_t each);
   bool IsCut(Link link) const {
     return everywhere_.cut || cuts_[PairIndex(link)] > 0 || client_cuts_.contains({link.from.value, link.to.value});
   }
@@ -110,6 +117,8 @@ class SimNetwork {
   int64_t StraggleUs(uint64_t draw) const;
   // All rules for the link together, but for its cuts.
   faults::LinkRule RuleFor(Link link) const;
+  // Notes the message, and applies the rules for its kind. Returns whether it goes its usual way, too.
+  bool MeetKindRules(Link link, sut::LogicalIdentity identity, uint64_t draw, const std::string& envelope);
   void ScheduleCopy(Link link, sut::LogicalIdentity identity, int64_t arrival_us, std::string envelope,
                     bool is_damaged = false);
   void Arrive(Link link, sut::LogicalIdentity identity, std::string envelope, bool is_damaged);
@@ -119,6 +128,8 @@ class SimNetwork {
   NetworkSink* const sink_;
   NetworkCounters counters_;
   uint64_t digest_ = 0;
+  MessageKinds kinds_;
+  RequestLog requests_;
   struct Rule {
     faults::Links links;  // empty: all
     faults::LinkRule effect;

@@ -298,6 +298,7 @@ bool SimNode::OnRead(const DiskRead& read) {
 std::optional<faults::DiskFaultSet::Strike> SimNode::Meet(const faults::DiskFaultSet::Operation& operation) {
   const auto strike = disk_faults_.OnOperation(operation);
   if (!strike) return strike;
+  host_->OnNodeDiskStruck(*this, strike->effect);
   if (strike->effect == faults::DiskEffect::kLatency) {
     extra_latency_us_ += static_cast<int64_t>(strike->latency_us);
   } else if (faults::IsDamage(strike->effect)) {

@@ -55,6 +55,7 @@ class SimNodeHost {
   // A message is about to be handed to the node; not if it has died when this returns.
   virtual void OnNodeDelivery(SimNode& node) = 0;
   virtual void OnNodeTorn(SimNode& node) = 0;
+  virtual void OnNodeDiskStruck(SimNode& node, faults::DiskEffect effect) = 0;
   virtual void OnNodeSending(SimNode& node, sut::TabletId tablet, const sut::raft::Message& message) = 0;
   virtual void OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::OpId applied) = 0;
   virtual void OnNodeBegun(SimNode& node, const sut::ApplyObserver::Applied& applied) = 0;

@@ -63,6 +63,8 @@ constexpr std::array<std::string_view, kProbeCount> kProbeNames = {
     "tablet.split.child_linked",
     "tablet.split.child_narrowed",
     "tablet.split.child_journaled",
+    "master.schedule.due",
+    "master.schedule.expired",
 };
 
 }  // namespace

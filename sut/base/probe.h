@@ -73,8 +73,10 @@ enum class Probe : uint8_t {
   kSplitChildLinked,
   kSplitChildNarrowed,
   kSplitChildJournaled,
+  kScheduleDue,      // The master has proposed the next snapshot of a schedule.
+  kScheduleExpired,  // It has proposed to delete one.
 };
-inline constexpr int kProbeCount = static_cast<int>(Probe::kSplitChildJournaled) + 1;
+inline constexpr int kProbeCount = static_cast<int>(Probe::kScheduleExpired) + 1;
 
 // The name in plans and reports: "tablet.snapshot.flushed".
 std::string_view ProbeName(Probe probe);

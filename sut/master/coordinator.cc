@@ -117,11 +117,13 @@ void Coordinator::FollowSchedules() {
   const auto now_us = static_cast<uint64_t>(needs_.clock->NowUs());
   for (proto::CatalogueCommand& change : ScheduleWork(needs_.catalogue->state(), now_us, options_.bugs)) {
     ++schedule_proposals_;
+    const Probe probe = change.has_create_snapshot() ? Probe::kScheduleDue : Probe::kScheduleExpired;
     proto::Command command;
     *command.mutable_catalogue() = std::move(change);
     needs_.group->Propose(std::move(command), [this, term = term_](const proto::Reply&) {
       if (term == term_) --schedule_proposals_;
     });
+    needs_.probes->Hit(probe, kMasterTablet);
   }
 }
 

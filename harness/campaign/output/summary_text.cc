@@ -217,6 +217,10 @@ std::string TerminalText(const Campaign& campaign, bool is_verbose) {
   if (coverage.probes_never_reached_size() > 0) {
     add("never hit", absl::StrFormat("%d of %d probes", coverage.probes_never_reached_size(), probes));
   }
+  if (coverage.pairs_possible() > 0) {
+    add("covered", absl::StrFormat("%d of %d pairs of a phase and a disturbance", coverage.pairs_met(),
+                                   coverage.pairs_possible()));
+  }
   if (!coverage.commands().empty()) {
     add("covered", absl::StrFormat("%d of %d pairs of a native command and a phase", CommandPairsMet(coverage),
                                    coverage.commands_size() * coverage.command_phases_size()));
@@ -273,6 +277,9 @@ std::string CoverageJson(const Campaign& campaign, const std::string& profile) {
   for (const Coverage::Probe& probe : coverage.probes())
     json["probes"][probe.name()] = static_cast<uint64_t>(probe.times());
   for (const std::string& probe : coverage.probes_never_reached()) json["probes"][probe] = 0;
+  json["pairs"] = {{"possible", coverage.pairs_possible()},
+                   {"met", coverage.pairs_met()},
+                   {"never_met", std::vector(coverage.pairs_never_met().begin(), coverage.pairs_never_met().end())}};
   json["missed"] = std::vector<std::string>(coverage.missed().begin(), coverage.missed().end());
   return json.dump(2);
 }

@@ -16,7 +16,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // The plans of one round of a guided campaign. All children wait for the last run of a round.
-constexpr uint64_t kRoundPlans = 64;
+constexpr uint64_t kGuidedRoundPlans = 64;
+// The aim changes after so many plans, which is a multiple of the above.
+constexpr uint64_t kAimRoundPlans = 256;
 
 }  // namespace
 
@@ -34,7 +36,7 @@ Trial RandomPlans::TrialOf(uint64_t number) const {
   Trial trial;
   plan::Plan* const plan = trial.mutable_plan();
   const bool is_drill = system.can(plan::Ability::kDrills);
-  const plan::Steering steering = steering_.contains(number) ? steering_.at(number) : plan::Steering();
+  const plan::Steering& steering = steering_.contains(number) ? steering_.at(number) : aimed_;
   *plan = is_drill ? plan::GenerateDrillPlan(settings.seed(), number, *plan::DrillFaultsNamed(settings.use().faults()),
                                              system)
                    : plan::GeneratePlan(sut::Mix({settings.seed(), number}), profiles_.Of(number), system, steering);
@@ -64,11 +66,24 @@ Trial RandomPlans::TrialOf(uint64_t number) const {
   return trial;
 }
 
+void RandomPlans::AimFor(uint64_t number, Aim* aim) {
+  if (aim->round() < number / kAimRoundPlans) {
+    aim->set_round(number / kAimRoundPlans);
+    for (const auto& [pair, plans] : aim->since()) (*aim->mutable_before())[pair] += plans;
+    aim->clear_since();
+  }
+  aimed_.pairs = {aim->before().begin(), aim->before().end()};
+}
+
 absl::Status RandomPlans::Run(const Part& part) {
   const Settings& settings = options_.settings;
   const Clock::time_point start = Clock::now();
   uint64_t next = part.first;
-  uint64_t round_end = settings.guided() ? next + kRoundPlans : UINT64_MAX;
+  const bool aims = options_.system->capabilities().deterministic;
+  const uint64_t round_plans = settings.guided() ? kGuidedRoundPlans : aims ? kAimRoundPlans : UINT64_MAX;
+  uint64_t round_end = (next / round_plans + 1) * round_plans;
+  Aim own_aim;
+  Aim* const aim = part.aim == nullptr ? &own_aim : part.aim;
   bool is_stopped = false;
   std::map<uint64_t, std::vector<std::string>> reached;  // in this round, by number
   const auto is_over = [&] {
@@ -99,12 +114,16 @@ absl::Status RandomPlans::Run(const Part& part) {
                         if (settings.guided() && report.result().verdict() != run::Result::BROKEN) {
                           reached.emplace(number, FeaturesOf(report.result()));
                         }
+                        for (const std::string& pair : report.result().pairs()) {
+                          if (aims) ++(*aim->mutable_since())[pair];
+                        }
                         part.done(number, report);
                         steering_.erase(number);
                         is_stopped = !part.go_on();
                       },
                   .go_on = [&] { return !is_stopped && !(is_stopped = !part.go_on()); }};
-  for (;; round_end += kRoundPlans) {
+  for (;; round_end += round_plans) {
+    AimFor(round_end - round_plans, aim);
     if (absl::Status status = RunMany(pool, runs); !status.ok()) return status;
     if (next < round_end || is_stopped || is_over()) return absl::OkStatus();
     // Learns from the round in the order of its numbers, from plans that were made before it has learnt anything.

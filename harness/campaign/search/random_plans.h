@@ -1,10 +1,11 @@
 // The random plans of a campaign.
 //
-// Plan i is a function of (seed, i, profiles, bugs), and so is its result: neither depends on the number of children
-// that share the work. Every so-many-th plan runs twice in its child, and both runs must agree: the determinism
-// self-check. A guided campaign goes in rounds, and mutates in each what was worth it in those before. In real
-// processes a result is one of many that a plan may have, and no plan runs twice. There the settings and the native
-// commands of a plan also depend on its steering, and so on the results before it.
+// In the simulator, plans go in rounds, and aim at the pairs of a phase and a disturbance that earlier rounds met
+// least. So plan i is a function of (seed, i, profiles, bugs), and so is its result: neither depends on the number of
+// children that share the work. Every so-many-th plan runs twice in its child, and both runs must agree: the
+// determinism self-check. A guided campaign has shorter rounds, and mutates in each what was worth it in those before.
+// In real processes a result is one of many that a plan may have, and no plan runs twice. There the settings and the
+// native commands of a plan also depend on its steering, and so on the results before it.
 
 #ifndef HARNESS_CAMPAIGN_SEARCH_RANDOM_PLANS_H_
 #define HARNESS_CAMPAIGN_SEARCH_RANDOM_PLANS_H_
@@ -31,7 +32,7 @@ class RandomPlans {
 
   const plan::ProfileSet& profiles() const { return profiles_; }
   bool IsSelfChecked(uint64_t number) const;
-  // A function of the number and, in a guided campaign, of what the rounds before this one have taught.
+  // A function of the number, and of what the rounds before the present one have taught.
   // A plan that is under way keeps the steering that it began with.
   Trial TrialOf(uint64_t number) const;
 
@@ -45,14 +46,20 @@ class RandomPlans {
     std::function<bool()> go_on;
     // Asked before each plan in real processes. May be empty.
     std::function<plan::Steering()> steering = nullptr;
+    // This is kept up to date before each call of `done`. A campaign that goes on passes it in again. May be null.
+    Aim* aim = nullptr;
   };
   // Fails only if no child can be made.
   absl::Status Run(const Part& part);
 
  private:
+  // Takes in what the last round has met, if this plan belongs to a later one.
+  void AimFor(uint64_t number, Aim* aim);
+
   const Options options_;
   const plan::ProfileSet profiles_;
   Guidance guidance_;
+  plan::Steering aimed_;                         // of the present round in the simulator
   std::map<uint64_t, plan::Steering> steering_;  // of the plans that are under way
 };
 

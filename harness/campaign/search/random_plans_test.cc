@@ -68,6 +68,29 @@ TEST(RandomPlansTest, AGuidedCampaignMutatesPlansAndGivesTheSameRunsWhateverTheN
   EXPECT_NE(one, run(2, false));
 }
 
+// Returns the digests of the plans from `first` to before `end`.
+std::map<uint64_t, uint64_t> RunAimed(uint64_t first, uint64_t end, int jobs, Aim* aim) {
+  Options options = OptionsOf(7, end, jobs);
+  options.settings.set_profiles("rare");
+  std::map<uint64_t, uint64_t> digests;
+  const auto done = [&](uint64_t number, const TrialReport& report) { digests[number] = report.result().final_draw(); };
+  EXPECT_TRUE(RandomPlans(options).Run({.first = first, .done = done, .go_on = [] { return true; }, .aim = aim}).ok());
+  return digests;
+}
+
+TEST(RandomPlansTest, ARoundAimsByTheRoundsBeforeItWhereverTheCampaignWasInterrupted) {
+  Aim whole;
+  const auto digests = RunAimed(253, 260, 2, &whole);
+  EXPECT_EQ(whole.round(), 1U);
+  for (const uint64_t stop : {255, 256, 258}) {
+    Aim aim;
+    auto parts = RunAimed(253, stop, 1, &aim);
+    parts.merge(RunAimed(stop, 260, 2, &aim));
+    EXPECT_EQ(parts, digests) << stop;
+  }
+  EXPECT_NE(RunAimed(256, 260, 2, nullptr), std::map(digests.find(256), digests.end()));
+}
+
 TEST(RandomPlansTest, AnotherSeedGivesOtherRuns) {
   EXPECT_NE(RunAll(OptionsOf(7, 2, 1)).digests, RunAll(OptionsOf(8, 2, 1)).digests);
 }

@@ -65,6 +65,12 @@ struct CatalogueOperation {
     CatalogueState state = CatalogueState::kCreating;
     bool was_complete = false;  // It is COMPLETE, or was before its deletion.
   };
+  // A list shows these settings of a schedule.
+  struct Rhythm {
+    uint32_t schedule = 0;
+    int64_t interval_us = 0;
+    int64_t retention_us = 0;
+  };
 
   Kind kind = Kind::kList;
   history::Outcome outcome = history::Outcome::kIndeterminate;
@@ -91,10 +97,11 @@ struct CatalogueOperation {
 
   // --- Schedules. Their creates and their restores name `tables` too.
   uint32_t schedule = 0;             // It is 0 if the operation is about none.
-  int64_t interval_us = 0;           // create, change
-  int64_t retention_us = 0;          // create, change
+  int64_t interval_us = 0;           // create, change; 0: it stays as it is
+  int64_t retention_us = 0;          // likewise
   std::vector<uint32_t> schedules;   // list, kOk
   std::vector<Scheduled> scheduled;  // list, kOk; these are not among `snapshots`
+  std::vector<Rhythm> rhythms;       // list, kOk; empty if the system does not show them
   // Schedules make promises about time, so the cluster's time is kept beside the events.
   int64_t invoke_us = 0;
   int64_t complete_us = 0;

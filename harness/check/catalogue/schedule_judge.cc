@@ -48,8 +48,10 @@ struct ScheduleLife {
   std::pair<int64_t, int64_t> InForce(int64_t Asked::*value, int64_t from_us, int64_t to_us) const {
     std::pair<int64_t, int64_t> range(INT64_MAX, 0);
     for (const Asked* set : rhythms) {
+      if (set->*value == 0) continue;
       const bool was_replaced = std::ranges::any_of(rhythms, [&](const Asked* later) {
-        return later->outcome == Outcome::kOk && later->invoke > set->complete && later->complete_us < from_us;
+        return later->*value != 0 && later->outcome == Outcome::kOk && later->invoke > set->complete &&
+               later->complete_us < from_us;
       });
       if (was_replaced || set->invoke_us > to_us) continue;
       range = {std::min(range.first, set->*value), std::max(range.second, set->*value)};
@@ -74,7 +76,7 @@ std::map<uint32_t, ScheduleLife> LivesOf(const CatalogueHistory& history) {
     if (op.schedule != 0) lives[op.schedule];
     if (op.outcome == Outcome::kFail) continue;
     if (op.kind == Asked::Kind::kCreateSchedule) lives[op.schedule].create = &op;
-    if (op.interval_us != 0) lives[op.schedule].rhythms.push_back(&op);
+    if (op.interval_us != 0 || op.retention_us != 0) lives[op.schedule].rhythms.push_back(&op);
     if (op.kind == Asked::Kind::kDeleteSchedule) {
       ScheduleLife& life = lives[op.schedule];
       life.delete_invoke = std::min(life.delete_invoke, op.invoke);
@@ -140,10 +142,26 @@ class ScheduleCheck {
         Report("schedule.missing", {{"schedule", number}}, {OperationText(*life.create), OperationText(op)});
       }
     }
+    for (const Asked::Rhythm& shown : op.rhythms) CheckRhythm(op, shown);
     const bool drops = op.kind == Asked::Kind::kDropTable;
     if ((drops || op.kind == Asked::Kind::kCreateSchedule) && HasRival(op, &ScheduleLife::ExistsThroughout)) {
       Report(drops ? "schedule.table-dropped" : "schedule.second-schedule", {}, {OperationText(op)});
     }
+  }
+
+  void CheckRhythm(const Asked& list, const Asked::Rhythm& shown) {
+    const ScheduleLife& life = lives_.at(shown.schedule);
+    if (life.create == nullptr) return;
+    const auto check = [&](const char* name, int64_t Asked::*value, int64_t seen_us) {
+      const auto [least_us, greatest_us] = life.InForce(value, list.invoke_us, list.complete_us);
+      if (least_us <= seen_us && seen_us <= greatest_us) return;
+      Report("schedule.wrong-setting", {{"schedule", shown.schedule}},
+             {absl::StrCat("its ", name, " is shown as ", seen_us, " us, and was set to between ", least_us, " and ",
+                           greatest_us, " us"),
+              OperationText(list)});
+    };
+    check("interval", &Asked::interval_us, shown.interval_us);
+    check("retention", &Asked::retention_us, shown.retention_us);
   }
 
   bool MayBeRefused(const Asked& op) const {

@@ -3,6 +3,7 @@
 //   - A schedule exists from its create to its delete. No table has two, and none that has one is dropped.
 //   - Every moment since its first snapshot and within its retention can be restored, except while its tables were
 //     being restored. The moment before a restore is among them, so every restore can be undone.
+//   - It has the interval and the retention that were last set.
 //   - It keeps each snapshot for the retention.
 //   - It begins each snapshot an interval after the one before. This is judged only in runs that nothing disturbs.
 //   - It goes on making snapshots, and removes those that have failed or expired, and all when it is deleted.

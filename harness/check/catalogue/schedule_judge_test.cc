@@ -111,6 +111,19 @@ TEST_F(ScheduleJudgeTest, ASnapshotIsKeptForTheRetention) {
   EXPECT_EQ(Verdict(), "");
 }
 
+TEST_F(ScheduleJudgeTest, AChangeLeavesTheFieldThatItDoesNotName) {
+  Add(Op::Kind::kChangeSchedule, 4, 1).interval_us = 5 * kSecond;
+  List(5, {kFirst}).rhythms = {{1, 5 * kSecond, 20 * kSecond}};
+  EXPECT_EQ(Verdict(), "");
+  List(5, {kFirst}).rhythms = {{1, 5 * kSecond, 5 * kSecond}};
+  EXPECT_EQ(Verdict(), "schedule 1 has a setting that nobody gave it");
+  List(5, {kFirst}).rhythms = {{1, kSecond, 20 * kSecond}};
+  EXPECT_EQ(Verdict(), "schedule 1 has a setting that nobody gave it");
+  EXPECT_FALSE(MayRefuse(20, 6)) << "the retention is still promised";
+  Add(Op::Kind::kChangeSchedule, 6, 1).retention_us = 60 * kSecond;
+  EXPECT_FALSE(MayRefuse(40, 8));
+}
+
 TEST_F(ScheduleJudgeTest, TheNextSnapshotBeginsAfterTheIntervalThatIsInForce) {
   const auto is_late = [this] { return !CheckIntervals(history_, kSecond).empty(); };
   List(5, {kFirst});

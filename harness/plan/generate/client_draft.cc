@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/plan/generate/draft.h"
+#include "harness/plan/placement.h"
 
 namespace holdfast::plan {
 namespace {
@@ -27,6 +28,15 @@ void ClientDraft::AddBurst(const Burst& burst) {
     FillOperation(burst, burst.on_tablet ? burst.tablet : draft_->AnyTablet(), step->mutable_client());
     ++draft_->mutable_counts()->client_operations;
   }
+}
+
+Step* ClientDraft::Get(uint64_t at_us, TabletRef tablet) {
+  Step* const step = draft_->Add(at_us);
+  step->mutable_client()->set_client(ClientOf({}));
+  step->mutable_client()->set_table(tablet.table);
+  step->mutable_client()->mutable_get()->set_key(keys_.Row(tablet.table, tablet.tablet, draft_->random()));
+  ++draft_->mutable_counts()->client_operations;
+  return step;
 }
 
 void ClientDraft::AddStream(uint64_t at_us, uint32_t table) {
@@ -132,10 +142,21 @@ void ClientDraft::FillOperation(const Burst& burst, TabletRef tablet, ClientOper
     FillScan(tablet.tablet, operation->mutable_scan());
     return;
   }
-  const bool batch = kind >= 88 && draft_->swarm().has(Kind::kBatch);
+  const bool is_across = CanWriteAcrossSplits() && kind >= 76 && kind < 94;
+  const bool batch = is_across || (kind >= 88 && draft_->swarm().has(Kind::kBatch));
+  const uint32_t together = ObjectsPerFirstTablet(draft_->shape());
   const uint64_t mutations = batch ? draft_->Between(2, 5) : 1;
-  for (uint64_t i = 0; i < mutations; ++i) FillMutation(burst, tablet, operation->mutable_write()->add_mutations());
+  for (uint64_t i = 0; i < mutations; ++i) {
+    if (is_across) tablet.tablet ^= static_cast<uint32_t>(draft_->random()->NextBelow(together));
+    FillMutation(burst, tablet, operation->mutable_write()->add_mutations());
+  }
   if (draft_->profile().condition_permille > 0) AddCondition(operation->mutable_write());
+}
+
+// With mixed keys an increment can be refused, which such a batch must not be.
+bool ClientDraft::CanWriteAcrossSplits() const {
+  return draft_->shape().tablets_at_start() != 0 && draft_->swarm().has(Kind::kBatch) &&
+         !draft_->swarm().has(Kind::kMixedKeys);
 }
 
 // Expects the value that was drawn last for the row, so that the condition holds now and then.

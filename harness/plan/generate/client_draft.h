@@ -38,6 +38,7 @@ class ClientDraft {
 
   void AddClientOperation(uint64_t at_us) { AddBurst({.at_us = at_us, .count = 1}); }
   void AddBurst(const Burst& burst);
+  Step* Get(uint64_t at_us, TabletRef tablet);
   // Adds writes of a few clients to all tablets of a table, each sent as soon as the one before was acknowledged. They
   // last some hundred milliseconds. Meanwhile the whole table is read several times.
   void AddStream(uint64_t at_us, uint32_t table);
@@ -59,6 +60,8 @@ class ClientDraft {
  private:
   void FillOperation(const Burst& burst, TabletRef tablet, ClientOperation* operation);
   void FillMutation(const Burst& burst, TabletRef tablet, Mutation* mutation);
+  // Returns whether a batch may have keys of all tablets that begin in the same one.
+  bool CanWriteAcrossSplits() const;
   void AddCondition(ClientOperation::Batch* batch);
   // Fills in a scan of the tablet, now and then one of its whole table.
   void FillScan(uint32_t tablet, ClientOperation::Scan* scan);

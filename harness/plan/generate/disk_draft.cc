@@ -241,22 +241,23 @@ bool DiskDraft::UnreadableTables(uint64_t at_us, const fault::Target& target, ui
   return true;
 }
 
-bool DiskDraft::ErrorInCreate(uint64_t at_us, const fault::Target& target) {
-  if (!draft_->swarm().has(Kind::kDiskError)) return false;
-  fault::Disk* disk = draft_->AddFault(at_us)->mutable_disk();
-  *disk->mutable_target() = target;
-  const Choice& choice = kCreateErrors[draft_->random()->NextBelow(std::size(kCreateErrors))];
-  disk->set_operation(choice.operation);
-  disk->set_path_class(choice.path_class);
-  // Little else than a full disk or a quota makes a link fail.
-  if (TakesRoom(choice.operation) && draft_->Chance(choice.operation == fault::Disk::LINK ? 800 : 400)) {
-    disk->set_effect(fault::Disk::NO_SPACE);
+void DiskDraft::DrawNextError(fault::Disk* disk) {
+  if (draft_->Chance(500)) {
+    disk->set_nth(static_cast<uint32_t>(draft_->Between(1, draft_->Chance(600) ? 8 : 60)));
+  } else {
+    // These are weighted by how much the nodes do them.
+    disk->set_operation(kErrors[draft_->random()->NextBelow(std::size(kErrors))].operation);
+    disk->set_nth(static_cast<uint32_t>(draft_->Chance(500) ? 1 : draft_->Between(2, 5)));
+    if (draft_->Chance(200)) disk->set_times(static_cast<uint32_t>(draft_->Between(2, 6)));
   }
-  // The node's tablets make their parts one after the other.
-  disk->set_nth(static_cast<uint32_t>(draft_->Between(1, 4)));
-  if (draft_->Chance(300)) disk->set_times(static_cast<uint32_t>(draft_->Between(2, 6)));
-  disk->set_heal_after_us(Draw(kErrorHealUs, draft_->random()));
-  return true;
+  if (TakesRoom(disk->operation()) && draft_->Chance(400)) disk->set_effect(fault::Disk::NO_SPACE);
+  disk->set_heal_after_us(draft_->BetweenMs(30, 500));
+}
+
+void DiskDraft::DrawNextDelay(fault::Disk* disk) {
+  disk->set_effect(fault::Disk::LATENCY);
+  disk->set_latency_us(draft_->BetweenMs(30, draft_->Chance(600) ? 500 : 2500));
+  disk->set_heal_after_us(20'000);
 }
 
 bool DiskDraft::StallCreates(uint64_t at_us, const fault::Target& target, uint64_t lasting_us) {

@@ -27,8 +27,6 @@ class DiskDraft {
   bool DiskFault(uint64_t at_us);
   // Lets the node fail to read files with rows for so long.
   bool UnreadableTables(uint64_t at_us, const fault::Target& target, uint64_t lasting_us);
-  // Lets the node fail to write something that a snapshot is made of.
-  bool ErrorInCreate(uint64_t at_us, const fault::Target& target);
   // Keeps the node from finishing any snapshot for so long.
   bool StallCreates(uint64_t at_us, const fault::Target& target, uint64_t lasting_us);
   // Lets files of this class rot on the node whose disk the plan damages, and returns that node.
@@ -38,14 +36,21 @@ class DiskDraft {
   // Lets the next operation of the disk fail on the node that hits the probe.
   bool DiskErrorWhen(uint64_t at_us, ProbeNames probes);
 
+  // --- These are for steps that wait for a probe, and are in force at once.
+  // Lets one of the next operations fail, or the next ones of one kind.
+  void DrawNextError(fault::Disk* disk);
+  // Lets the next operation take long.
+  void DrawNextDelay(fault::Disk* disk);
+
+  // Returns whether the plan may damage a disk, and chooses which.
+  bool MayDamage();
+
  private:
   bool DiskError(uint64_t at_us);
   bool DiskErrorInRecovery(uint64_t at_us);
   bool DiskErrorThenPowerLoss(uint64_t at_us);
   bool DiskLatency(uint64_t at_us);
   bool DiskDamage(uint64_t at_us);
-  // Returns whether the plan may damage a disk, and chooses which.
-  bool MayDamage();
 
   Draft* const draft_;
   uint32_t damaged_node_ = 0;  // the one whose disk may be damaged; 0: none yet

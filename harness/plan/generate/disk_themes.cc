@@ -84,17 +84,4 @@ void PlayRottenFiles(uint64_t at_us, Draft* draft) {
   RotStore(at_us, draft);
 }
 
-// A snapshot holds all rows that were written before it, or it fails.
-void PlayFailingCreate(uint64_t at_us, Draft* draft) {
-  const TabletRef tablet = draft->AnyTablet();
-  Write(at_us, Ms(200), tablet, draft);
-  const uint64_t create_us = at_us + draft->BetweenMs(200, 400);
-  draft->disks().ErrorInCreate(create_us - 1, draft->Chance(500) ? draft->Leader(tablet) : draft->Follower(tablet));
-  const auto snapshot = draft->snapshots().CreateOfAll(create_us);
-  Write(create_us, Ms(500), tablet, draft);
-  const uint64_t restore_us = create_us + draft->BetweenMs(1'000, 3'000);
-  draft->snapshots().Restore(restore_us, snapshot.number);
-  draft->clients().Observe(restore_us + draft->BetweenMs(200, 1'200), snapshot);
-}
-
 }  // namespace holdfast::plan

@@ -11,7 +11,6 @@ namespace holdfast::plan {
 
 void PlayUnreadableRows(uint64_t at_us, Draft* draft);
 void PlayRottenFiles(uint64_t at_us, Draft* draft);
-void PlayFailingCreate(uint64_t at_us, Draft* draft);
 
 }  // namespace holdfast::plan
 

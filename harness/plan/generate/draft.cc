@@ -86,6 +86,7 @@ Draft::Draft(uint64_t seed, const Profile& profile, const Capabilities& system)
       duration_us_(Draw(profile.duration_us, &random_)),
       clients_(this),
       snapshots_(this),
+      schedules_(this),
       tables_(this),
       faults_(this),
       disks_(this) {
@@ -245,6 +246,12 @@ Step* Draft::AddWhen(uint64_t at_us, ProbeNames probes) {
   if (!Chance(600)) when->set_nth(static_cast<uint32_t>(Between(2, 6)));
   if (Chance(350)) *when->mutable_target() = Chance(500) ? Leader(AnyTablet()) : Follower(AnyTablet());
   return step;
+}
+
+std::vector<const Step*> Draft::steps() const {
+  std::vector<const Step*> steps;
+  for (const Event& event : events_) steps.push_back(&event.step);
+  return steps;
 }
 
 std::vector<uint64_t> Draft::TimesOf(const std::function<bool(const Step&)>& matches) const {

@@ -1,14 +1,15 @@
 // A plan in the making: a timeline on which themes put operations and faults at moments of their choice.
 //
 // The steps of a plan follow one another by gaps; themes overlap. So a draft keeps absolute times and turns them into
-// gaps at the end. What can be put in stands in parts of its own: clients(), snapshots(), tables(), faults() and
-// disks(). Everything that is put in counts towards the plan's sizes. A kind that the plan's swarm has switched off is
-// left out or replaced by a similar one there, so that themes need not ask.
+// gaps at the end. What can be put in stands in parts of its own: clients(), snapshots(), schedules(), tables(),
+// faults() and disks(). Everything that is put in counts towards the plan's sizes. A kind that the plan's swarm has
+// switched off is left out or replaced by a similar one there, so that themes need not ask.
 
 #ifndef HARNESS_PLAN_GENERATE_DRAFT_H_
 #define HARNESS_PLAN_GENERATE_DRAFT_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "harness/plan/generate/draft_terms.h"
 #include "harness/plan/generate/fault_draft.h"
 #include "harness/plan/generate/profile.h"
+#include "harness/plan/generate/schedule_draft.h"
 #include "harness/plan/generate/snapshot_draft.h"
 #include "harness/plan/generate/table_draft.h"
 #include "harness/plan/plan.pb.h"
@@ -38,6 +40,7 @@ class Draft {
     uint64_t imports = 0;
     uint64_t group_changes = 0;
     uint64_t leases = 0;
+    uint64_t splits = 0;
   };
 
   // Draws shape, options, world, swarm and keys. REQUIRES: the profile fits the system (fit_profile.h); both outlive
@@ -49,6 +52,7 @@ class Draft {
   // --- The parts that put steps in.
   ClientDraft& clients() { return clients_; }
   SnapshotDraft& snapshots() { return snapshots_; }
+  ScheduleDraft& schedules() { return schedules_; }
   TableDraft& tables() { return tables_; }
   FaultDraft& faults() { return faults_; }
   DiskDraft& disks() { return disks_; }
@@ -92,7 +96,11 @@ class Draft {
   // --- For the parts: the timeline.
   const Counts& counts() const { return counts_; }
   Counts* mutable_counts() { return &counts_; }
+  // Steps stay where they are until Finish.
   Step* Add(uint64_t at_us);
+  // Returns the step that was added last.
+  Step* last() { return &events_.back().step; }
+  std::vector<const Step*> steps() const;
   // Returns when the steps are due that match, in the order in which they were added.
   std::vector<uint64_t> TimesOf(const std::function<bool(const Step&)>& matches) const;
   // Returns a time shortly before or after one of them, or any time if there is none.
@@ -123,10 +131,11 @@ class Draft {
   Swarm swarm_;
   uint64_t duration_us_;
   Counts counts_;
-  std::vector<Event> events_;
+  std::deque<Event> events_;
 
   ClientDraft clients_;
   SnapshotDraft snapshots_;
+  ScheduleDraft schedules_;
   TableDraft tables_;
   FaultDraft faults_;
   DiskDraft disks_;

@@ -9,12 +9,19 @@
 #include "faults/partition.h"
 #include "faults/slow_link.h"
 #include "harness/plan/generate/draft.h"
+#include "harness/plan/pairs.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::plan {
 namespace {
 
 constexpr Range kRestartUs = {50'000, 3'000'000};
+
+const faults::FaultKind& KindOfEffect(const std::string& name) {
+  return **std::ranges::find_if(faults::FaultKinds(), [&name](const faults::FaultKind* kind) {
+    return std::ranges::count(kind->effects(), name, &faults::FaultKind::Effect::name) > 0;
+  });
+}
 
 }  // namespace
 
@@ -38,7 +45,16 @@ bool FaultDraft::Allows(Variant variant) const {
 
 uint64_t FaultDraft::Between(uint64_t min, uint64_t max) { return draft_->Between(min, max); }
 bool FaultDraft::Chance(uint32_t permille) { return draft_->Chance(permille); }
-fault::Target FaultDraft::AnyTarget() { return draft_->AnyTarget(); }
+fault::Target FaultDraft::AnyTarget() {
+  if (!std::exchange(aims_at_probe_, false)) return draft_->AnyTarget();
+  fault::Target target;
+  target.set_role(fault::Target::AT_PROBE);
+  return target;
+}
+std::string FaultDraft::AnyMessageKind() {
+  const std::vector<std::string>& kinds = draft_->system().message_kinds;
+  return kinds[draft_->random()->NextBelow(kinds.size())];
+}
 std::vector<uint32_t> FaultDraft::SomeClients() { return draft_->clients().SomeClients(); }
 
 bool FaultDraft::can_crash() const {
@@ -228,7 +244,9 @@ bool FaultDraft::AnyFault(uint64_t at_us) {
                                          kRestartUs)) {
     return true;
   }
-  const auto weight = [this](const faults::FaultKind* kind) { return AllowsKind(*kind) ? kind->weight() : 0; };
+  const auto weight = [this](const faults::FaultKind* kind) {
+    return kind->weight() > 0 && AllowsKind(*kind) ? kind->weight() : 0;
+  };
   uint64_t total = 0;
   for (const faults::FaultKind* kind : faults::FaultKinds()) total += weight(kind);
   if (total == 0) return false;
@@ -242,6 +260,66 @@ bool FaultDraft::AnyFault(uint64_t at_us) {
     return true;
   }
   return false;
+}
+
+bool FaultDraft::CanStrike(const std::string& effect) const {
+  if (effect == "process-death") return draft_->swarm().has(Kind::kProcessDeath);
+  if (effect == "power-loss") return draft_->swarm().has(Kind::kPowerLoss);
+  // A slow step is a pause of a part of the node, so it also comes in profiles without other faults of disks.
+  if (effect == kSlowDisk) return draft_->swarm().has(Kind::kPause) && draft_->system().can(Ability::kDiskFault);
+  return AllowsKind(KindOfEffect(effect));
+}
+
+fault::Fault* FaultDraft::Strike(uint64_t at_us, const std::string& effect) {
+  fault::Fault* const fault = draft_->AddFault(at_us);
+  KindOfEffect(effect).Draw(this, fault);
+  return fault;
+}
+
+void FaultDraft::AddCrashAtProbe(uint64_t at_us, fault::Crash::Kind kind, When* when) {
+  const bool repeats = when->times() > 1;
+  const uint64_t restart_after_us = Draw(repeats ? Range{100'000, 600'000} : kRestartUs, draft_->random());
+  fault::Fault* const fault = draft_->AddFault(at_us);
+  if (!repeats && draft_->swarm().has(Kind::kCrashAll) && draft_->Chance(150)) {
+    fault->mutable_crash_all()->set_kind(kind);
+    return fault->mutable_crash_all()->set_restart_after_us(restart_after_us);
+  }
+  fault->mutable_crash()->set_kind(kind);
+  fault->mutable_crash()->set_restart_after_us(restart_after_us);
+  if (draft_->Chance(repeats ? 850 : 550)) {
+    when->set_changes_later(static_cast<uint32_t>(draft_->Between(1, repeats ? 4 : draft_->Chance(600) ? 10 : 40)));
+  }
+}
+
+void FaultDraft::StrikeWhen(uint64_t at_us, const std::string& effect, const When& when) {
+  When own = when;
+  if (effect == "process-death" || effect == "power-loss") {
+    AddCrashAtProbe(at_us, effect == "power-loss" ? fault::Crash::POWER_LOSS : fault::Crash::PROCESS_DEATH, &own);
+  } else if (effect == "disk" || effect == kSlowDisk) {
+    fault::Disk* const disk = draft_->AddFault(at_us)->mutable_disk();
+    effect == kSlowDisk ? draft_->disks().DrawNextDelay(disk) : draft_->disks().DrawNextError(disk);
+    own.set_at_once(true);
+  } else if (effect == "rot" || effect == "disk-loss") {
+    // Only some nodes may suffer these, so the step waits for a hit on the one that was chosen.
+    if (effect == "rot")
+      draft_->disks().Rot(at_us, static_cast<fault::PathClass>(Between(fault::RAFT_LOG, fault::TMP)));
+    if (effect == "disk-loss") draft_->tables().LoseDisk(at_us, kRestartUs);
+    const fault::Fault& fault = draft_->last()->fault();
+    *own.mutable_target() = fault.has_rot() ? fault.rot().target() : fault.disk_loss().target();
+    own.clear_nth();
+  } else {
+    aims_at_probe_ = true;
+    Strike(at_us, effect);
+    aims_at_probe_ = false;
+  }
+  *draft_->last()->mutable_when() = std::move(own);
+}
+
+void FaultDraft::BreakOffWhen(uint64_t at_us, const std::string& probe) {
+  if (!can_partition()) return;
+  draft_->AddFault(at_us)->mutable_partition()->set_heal_after_us(draft_->Between(2, 4) * draft_->election_us());
+  draft_->last()->mutable_when()->set_probe(probe);
+  draft_->last()->mutable_when()->set_nth(static_cast<uint32_t>(Between(2, 5)));
 }
 
 bool FaultDraft::AllowsKind(const faults::FaultKind& kind) const {
@@ -258,6 +336,19 @@ bool FaultDraft::AllowsKind(const faults::FaultKind& kind) const {
       return draft_->swarm().has(Kind::kPause);
     case fault::Fault::kSlowLink:
       return draft_->swarm().has(Kind::kSlowLink) && draft_->shape().nodes() > 1;
+    case fault::Fault::kOneWayLink:
+      return draft_->system().can(faults::Need::kSingleMessages) && draft_->swarm().has(Kind::kOneWay) && nodes() > 1;
+    case fault::Fault::kUnluckyMessages:
+    case fault::Fault::kRepeatedRequests:
+      return draft_->system().can(faults::Need::kSingleMessages) && draft_->swarm().has(Kind::kWeather);
+    case fault::Fault::kDisk:
+      return draft_->swarm().has(Kind::kDiskError);
+    case fault::Fault::kRot:
+      return draft_->disks().MayDamage();
+    case fault::Fault::kClock:
+      return draft_->swarm().has(Kind::kClock);
+    case fault::Fault::kDiskLoss:
+      return draft_->profile().changes_groups && draft_->tables().can_lose_disk();
     default:
       // Each of the other kinds is left out of one plan in five, and out of plans without crashes. A kind that belongs
       // in other plans gets a case above.

@@ -8,6 +8,7 @@
 #define HARNESS_PLAN_GENERATE_FAULT_DRAFT_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "faults/fault_kind.h"
@@ -51,6 +52,15 @@ class FaultDraft final : private faults::Choices {
   // Adds a fault of any kind.
   bool AnyFault(uint64_t at_us);
 
+  // --- These name a fault by its effect, as harness/plan/pairs.h does.
+  bool CanStrike(const std::string& effect) const;
+  // Adds a fault that strikes the node at the probe. REQUIRES: CanStrike.
+  void StrikeWhen(uint64_t at_us, const std::string& effect, const When& when);
+  // Adds a fault that its kind makes up. REQUIRES: CanStrike, and the kind can do that.
+  fault::Fault* Strike(uint64_t at_us, const std::string& effect);
+  // Cuts the node off at one of the probe's later hits, for longer than others wait for it.
+  void BreakOffWhen(uint64_t at_us, const std::string& probe);
+
  private:
   // --- faults::Choices
   uint32_t nodes() const override;
@@ -58,13 +68,17 @@ class FaultDraft final : private faults::Choices {
   uint64_t Between(uint64_t min, uint64_t max) override;
   bool Chance(uint32_t permille) override;
   fault::Target AnyTarget() override;
+  std::string AnyMessageKind() override;
   std::vector<uint32_t> SomeClients() override;
 
   // Returns whether the plan may contain faults of this kind.
   bool AllowsKind(const faults::FaultKind& kind) const;
   fault::Partition::Kind DrawPartitionKind();
 
+  void AddCrashAtProbe(uint64_t at_us, fault::Crash::Kind kind, When* when);
+
   Draft* const draft_;
+  bool aims_at_probe_ = false;  // The next target is the node that hits the probe.
 };
 
 }  // namespace holdfast::plan

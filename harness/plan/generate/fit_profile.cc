@@ -78,11 +78,9 @@ bool Has(const Capabilities& system, Theme theme) {
     case Theme::kReplaceDead:
     case Theme::kLostDisk:
     case Theme::kGrowAndShrink:
-    case Theme::kLateDuplicates:
       return system.can(Ability::kChangeReplicas);
     case Theme::kUnreadableRows:
     case Theme::kRottenFiles:
-    case Theme::kFailingCreate:
       return system.can(Ability::kDiskFault) && !system.has_driver;
     case Theme::kDroppedTable:
       return system.can(Ability::kDropTable);
@@ -135,6 +133,7 @@ Profile FitProfile(const Profile& profile, const Capabilities& system) {
   if (!system.can(Ability::kSchedules)) fitted.schedule_permille = 0;
   if (!system.can(Ability::kSplits)) fitted.split_permille = 0;
   if (system.probes.empty()) fitted.rare_permille = 0;
+  if (system.probes.empty()) fitted.encounters = {};
   if (!system.shows_names) fitted.shown_key_permille = 0;
   // Thousands of writes can't be judged if nobody tells their order.
   if (!system.positions) fitted.load_permille = fitted.large_load_permille = 0;

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "harness/plan/generate/draft.h"
+#include "harness/plan/generate/encounter_draft.h"
 #include "harness/plan/generate/fit_profile.h"
 #include "harness/plan/generate/rare_draft.h"
 #include "harness/plan/generate/relay_draft.h"
@@ -12,6 +13,7 @@
 #include "harness/plan/generate/schedule_draft.h"
 #include "harness/plan/generate/split_draft.h"
 #include "harness/plan/generate/themes.h"
+#include "harness/plan/generate/unlucky_draft.h"
 #include "harness/plan/generate/workload_draft.h"
 #include "sut/base/prng.h"
 
@@ -30,6 +32,14 @@ struct Budget {
 constexpr uint64_t kStoryUs = 6'000'000;
 
 uint64_t Left(uint64_t budget, uint64_t used) { return budget - std::min(budget, used); }
+
+// Takes from the budget what the encounters will put in on average.
+void LeaveRoomFor(uint64_t encounters, Budget* budget, Draft* draft) {
+  const auto share = [&](uint64_t tenths) { return (encounters * tenths + draft->Between(0, 9)) / 10; };
+  budget->faults = Left(budget->faults, share(13));
+  budget->snapshots = std::max<uint64_t>(1, Left(budget->snapshots, share(4)));
+  budget->restores = Left(budget->restores, share(3));
+}
 
 bool Fits(Theme theme, const Budget& budget, const Draft& draft) {
   if (theme == Theme::kDrop && !draft.swarm().has(Kind::kDropSnapshot)) return false;
@@ -119,7 +129,8 @@ void AddBackground(const Budget& budget, Draft* draft) {
 
 }  // namespace
 
-GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Capabilities& system) {
+GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Capabilities& system,
+                                 const PairCounts& met) {
   const Profile profile = FitProfile(wanted, system);
   Draft draft(seed, profile, system);
   const auto draw = [&draft](Range range) { return Draw(range, draft.random()); };
@@ -134,10 +145,16 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
                 .restores = draw(profile.restores),
                 .faults = quiet ? 0 : draw(profile.faults)};
   if (budget.snapshots == 0) budget.restores = 0;
+  const bool waits_for_probes = profile.encounters.max > 0 && draft.swarm().has(Kind::kTrigger);
+  const uint64_t encounters = waits_for_probes ? draw(profile.encounters) : 0;
+  if (encounters > 0) LeaveRoomFor(encounters, &budget, &draft);
   GeneratedPlan generated;
   generated.themes = PlayThemes(budget, &draft);
   FillUp(budget, &draft);
   AddSideShows(&draft);
+  const bool has_schedules = draft.SideDraw(0x73636865) % 1000 < profile.schedule_permille;
+  if (has_schedules) draft.schedules().AddFirst();
+  AddEncounters(encounters, met, &draft);
   AddBackground(budget, &draft);
   if (profile.load_permille > 0 && draft.Chance(profile.load_permille)) {
     draft.clients().AddLoad(draft.Between(0, draft.duration_us()));
@@ -150,9 +167,8 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   }
   if (draft.SideDraw(0x72617265) % 1000 < profile.rare_permille) AddRareSituation(&draft);
   if (draft.SideDraw(0x72656c61) % 1000 < profile.relay_permille) AddRelays(&draft);
-  const bool has_schedules = draft.SideDraw(0x73636865) % 1000 < profile.schedule_permille;
-  if (has_schedules) AddSchedules(&draft);
   if (draft.shape().tablets_at_start() != 0) AddSplits(&draft);
+  if (waits_for_probes && draft.Chance(profile.unlucky_permille)) AddUnluckyPlaces(&draft);
   const bool is_calm = has_schedules && draft.shape().tablets_at_start() == 0 && draft.SideDraw(0x63616c6d) % 10 == 0;
   generated.plan = draft.Finish();
   if (is_calm) RemoveDisturbances(&generated.plan);
@@ -169,7 +185,7 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
 }
 
 Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system, const Steering& steering) {
-  Plan plan = GenerateWithThemes(seed, profile, system).plan;
+  Plan plan = GenerateWithThemes(seed, profile, system, steering.pairs).plan;
   Steer(steering, system, &plan);
   return plan;
 }

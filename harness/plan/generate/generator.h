@@ -19,12 +19,13 @@ namespace holdfast::plan {
 
 Plan GeneratePlan(uint64_t seed, const Profile& profile, const Capabilities& system, const Steering& steering = {});
 
-// The same before it is steered, and which themes it was woven from.
+// The same before its settings and commands are steered, and which themes it was woven from.
 struct GeneratedPlan {
   Plan plan;
   std::vector<Theme> themes;
 };
-GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& profile, const Capabilities& system);
+GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& profile, const Capabilities& system,
+                                 const PairCounts& met = {});
 
 }  // namespace holdfast::plan
 

@@ -145,9 +145,8 @@ TEST(Generator, NoThemePutsInMoreThanItNeedsAtMost) {
 
 // The default profile has no faults of disks and changes no groups, so that these themes do little there.
 TEST(Generator, ThemesOfDisksAndGroupsStrikeInTheirProfiles) {
-  for (const auto& [theme, name] :
-       {std::pair(Theme::kUnreadableRows, "disk"), std::pair(Theme::kRottenFiles, "disk"),
-        std::pair(Theme::kFailingCreate, "disk"), std::pair(Theme::kLateDuplicates, "membership")}) {
+  for (const auto& [theme, name] : {std::pair(Theme::kUnreadableRows, "disk"), std::pair(Theme::kRottenFiles, "disk"),
+                                    std::pair(Theme::kGrowAndShrink, "membership")}) {
     const Profile profile = *ProfileNamed(name);
     const ThemeNeeds needs = NeedsOf(theme);
     int struck = 0;
@@ -201,32 +200,6 @@ TEST(Generator, EveryKindOfFaultWithAWeightIsInPlans) {
           CountIf(generated.plan, [kind](const Step& step) { return step.fault().kind_case() == kind->field(); }) > 0;
     }
     EXPECT_GE(with, kSeeds / 50) << kind->effects().front().name;
-  }
-}
-
-TEST(Generator, EveryProbeOfASnapshotsLifeIsATrigger) {
-  std::set<std::string> probes;
-  for (const GeneratedPlan& generated : DefaultPlans()) {
-    for (const Step& step : generated.plan.steps()) {
-      if (step.has_when()) probes.insert(step.when().probe());
-    }
-  }
-  for (uint64_t seed = 0; seed < 100; ++seed) {
-    const Plan plan = GeneratePlan(seed, *ProfileNamed("splits"), IntreeCapabilities());
-    for (const Step& step : plan.steps()) {
-      if (step.when().probe().starts_with("tablet.split.")) probes.insert(step.when().probe());
-    }
-  }
-  for (const ProbeInfo& probe : IntreeCapabilities().probes) {
-    const std::string& name = probe.name;
-    // A hit of this one is not worth a crash of its own: leader moves strike it already.
-    if (name == "raft.transfer.started") continue;
-    // Groups change in the profile membership only.
-    if (name.starts_with("tablet.member.") || name.starts_with("tablet.bootstrap.") ||
-        name == "tablet.replica.deleted") {
-      continue;
-    }
-    EXPECT_TRUE(probes.contains(name)) << name;
   }
 }
 
@@ -325,7 +298,7 @@ TEST(Generator, DiskAndClockFaultsComeInTheirProfilesOnlyAndNoTwoNodesAreDamaged
       std::set<uint32_t> damaged;
       const Plan plan = GeneratePlan(seed, *ProfileNamed(name), IntreeCapabilities());
       for (const Step& step : plan.steps()) {
-        disk += step.fault().has_disk() ? 1 : 0;
+        disk += step.fault().has_disk() && step.fault().disk().effect() != fault::Disk::LATENCY ? 1 : 0;
         clock += step.fault().has_clock() ? 1 : 0;
         if (!faults::IsDamage(step.fault())) continue;
         ++damage;

@@ -138,33 +138,4 @@ void PlayLostDisk(uint64_t at_us, Draft* draft) {
   draft->clients().Observe(lost_us + draft->BetweenMs(1000, 4000), snapshot);
 }
 
-// The request that creates a replica arrives again when that replica has been removed, and must not bring it back.
-void PlayLateDuplicates(uint64_t at_us, Draft* draft) {
-  const auto snapshot = draft->snapshots().Create(at_us);
-  const TabletRef tablet = AnyTabletOf(snapshot, draft);
-  draft->world()->set_straggler_us(draft->BetweenMs(500, 5'000));
-  fault::Weather weather;
-  weather.set_duplicate_permille(static_cast<uint32_t>(draft->Between(300, 900)));
-  weather.set_heal_after_us(draft->BetweenMs(2'000, 6'000));
-  draft->faults().Weather(at_us, std::move(weather));
-  uint64_t change_us = at_us + draft->BetweenMs(50, 500);
-  for (uint64_t n = draft->Between(1, 3); n > 0; --n) {
-    const bool replaces = draft->Chance(400);
-    const Membership::Kind comes = replaces ? Membership::REPLACE : Membership::ADD;
-    draft->tables().ChangeReplicas(change_us, comes, AnyReplica(tablet, draft));
-    change_us += draft->BetweenMs(300, 1'500);
-    // Replicas stand in the order of their ids, so that the last one is the newest.
-    fault::Target newest = draft->Follower(tablet);
-    if (draft->shape().replication_factor() > 1) newest.set_ordinal(draft->shape().replication_factor() - 1);
-    draft->tables().ChangeReplicas(change_us, Membership::REMOVE, newest);
-    change_us += draft->BetweenMs(300, 1'500);
-  }
-  draft->clients().AddBurst({.at_us = at_us,
-                             .spread_us = change_us - at_us + Ms(2'000),
-                             .count = draft->Between(8, 20),
-                             .on_tablet = true,
-                             .tablet = tablet});
-  if (draft->Chance(300)) draft->faults().TakeAway(change_us, AnyReplica(tablet, draft), kNodeBackUs);
-}
-
 }  // namespace holdfast::plan

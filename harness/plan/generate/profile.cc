@@ -13,9 +13,6 @@ constexpr std::array<std::string_view, kThemeCount> kThemeNames = {
     "restore-twice",
     "restore-write-crash",
     "back-to-back",
-    "create-phase-crash",
-    "restore-phase-crash",
-    "leader-moves",
     "power-loss-after-create",
     "retry-across-restore",
     "drop",
@@ -23,8 +20,6 @@ constexpr std::array<std::string_view, kThemeCount> kThemeNames = {
     "slow-tablet",
     "lagging-follower",
     "election-storm",
-    "master-trouble",
-    "recovery-crash",
     "isolated-leader",
     "isolated-master",
     "rolling-isolation",
@@ -40,10 +35,8 @@ constexpr std::array<std::string_view, kThemeCount> kThemeNames = {
     "long-scans",
     "grow-and-shrink",
     "master-to-and-fro",
-    "late-duplicates",
     "unreadable-rows",
     "rotten-files",
-    "failing-create",
     "back-in-time",
 };
 
@@ -71,7 +64,6 @@ Profile SnapshotProfile() {
   profile.snapshots = {4, 8};
   profile.drops = {0, 4};
   Weigh(&profile, {{Theme::kBackToBack, 25},
-                   {Theme::kCreatePhaseCrash, 25},
                    {Theme::kDrop, 20},
                    {Theme::kDuplicatedCreate, 20},
                    {Theme::kSlowTablet, 20},
@@ -86,7 +78,6 @@ Profile RestoreProfile() {
   profile.restores = {3, 7};
   Weigh(&profile, {{Theme::kRestoreTwice, 25},
                    {Theme::kRestoreWriteCrash, 25},
-                   {Theme::kRestorePhaseCrash, 25},
                    {Theme::kRetryAcrossRestore, 25},
                    {Theme::kElectionStorm, 2},
                    {Theme::kDrop, 2}});
@@ -143,10 +134,11 @@ Profile DiskProfile() {
   Profile profile = DefaultProfile();
   profile.name = "disk";
   profile.faults = {4, 11};
+  profile.encounters = {2, 3};
   profile.disk_permille = 650;
   profile.maintenance = {2, 8};
   profile.inspections = {1, 5};
-  Weigh(&profile, {{Theme::kUnreadableRows, 30}, {Theme::kRottenFiles, 90}, {Theme::kFailingCreate, 90}});
+  Weigh(&profile, {{Theme::kUnreadableRows, 30}, {Theme::kRottenFiles, 90}});
   SwitchOff(&profile, {{Kind::kDiskError, 150}, {Kind::kDiskLatency, 300}, {Kind::kDiskDamage, 400}});
   profile.floors = Cells({"disk", "process-death", "power-loss"});
   profile.floors.push_back("idle/rot");
@@ -188,14 +180,14 @@ Profile ClockProfile() {
 Profile MembershipProfile() {
   Profile profile = DefaultProfile();
   profile.name = "membership";
-  profile.split_permille = 100;
+  profile.schedule_permille = profile.split_permille = 100;
+  profile.encounters = {1, 3};
   profile.shapes = {{350, 3, 3}, {350, 5, 3, 3}, {100, 5, 3}, {100, 5, 5, 3}, {50, 1, 1}, {50, 3, 1, 1}};
   profile.faults = {3, 8};
   Weigh(&profile, {{Theme::kReplaceReplica, 60},
                    {Theme::kReplaceDead, 100},
                    {Theme::kGrowAndShrink, 50},
                    {Theme::kLostDisk, 90},
-                   {Theme::kLateDuplicates, 50},
                    {Theme::kImportedSnapshot, 0}});
   profile.enough_weight = 20;
   profile.floors = {"joining/process-death", "joining/power-loss", "joining/partition", "idle/disk-loss"};
@@ -221,6 +213,7 @@ Profile SmallProfile() {
   profile.inspections = {0, 1};
   profile.lists = {0, 1};
   profile.drops = {0, 1};
+  profile.encounters = {};
   profile.duration_us = {6'000'000, 8'000'000};
   profile.quiet_permille = 300;
   profile.theme_weights.fill(1);
@@ -228,10 +221,8 @@ Profile SmallProfile() {
                    {Theme::kReplaceDead, 0},
                    {Theme::kGrowAndShrink, 0},
                    {Theme::kLostDisk, 0},
-                   {Theme::kLateDuplicates, 0},
                    {Theme::kUnreadableRows, 0},
                    {Theme::kRottenFiles, 0},
-                   {Theme::kFailingCreate, 0},
                    {Theme::kBackInTime, 0}});
   profile.enough_weight = 30;
   return profile;
@@ -289,8 +280,10 @@ Profile EverythingProfile() {
   profile.disk_permille = 200;
   profile.clock_permille = 80;
   // Disks are lost only where masters are not everywhere.
-  profile.shapes = {{790, 3, 3}, {30, 1, 1}, {20, 5, 3}, {100, 5, 3, 3}, {40, 5, 5}, {20, 3, 1}};
+  profile.shapes = {{660, 3, 3}, {150, 3, 3, 1}, {30, 1, 1}, {20, 5, 3}, {90, 5, 3, 3}, {30, 5, 5}, {20, 3, 1}};
   profile.faults = {4, 12};
+  profile.encounters = {2, 4};
+  profile.unlucky_permille = 450;
   profile.maintenance = {1, 6};
   profile.inspections = {1, 4};
   profile.extreme_permille = 220;
@@ -314,6 +307,7 @@ Profile EverythingProfile() {
 Profile PlainProfile() {
   Profile profile = DefaultProfile();
   profile.name = "plain";
+  profile.encounters = {};
   profile.faults = {0, 0};
   profile.leader_moves = {0, 0};
   profile.maintenance = {0, 0};
@@ -333,7 +327,7 @@ Profile UnderAllFaults(std::string name) {
   profile.faults = {2, 8};
   profile.duration_us = {12'000'000, 20'000'000};
   profile.floors = {"creating/process-death", "restoring/process-death", "restoring/power-loss"};
-  profile.every_probe = profile.changes_groups = false;
+  profile.every_probe = false;
   // While clocks are wrong, nobody can say which moments a schedule promises.
   SwitchOff(&profile, {{Kind::kClock, 750}});
   profile.clock_permille = 500;
@@ -359,7 +353,8 @@ Profile SplitsProfile() {
 
 Profile RareProfile() {
   Profile profile = UnderAllFaults("rare");
-  profile.rare_permille = 1000;
+  profile.rare_permille = 600;
+  profile.schedule_permille = profile.split_permille = 400;
   profile.shapes = {{600, 3, 3}, {300, 3, 3, 1}, {50, 5, 3, 1}, {50, 1, 1}};
   return profile;
 }
@@ -389,6 +384,8 @@ Profile DefaultProfile() {
   profile.inspections = {0, 4};
   profile.lists = {0, 5};
   profile.drops = {0, 2};
+  profile.encounters = {1, 2};
+  profile.unlucky_permille = 350;
   profile.rows_per_table = {4, 16};
   profile.duration_us = {16'000'000, 30'000'000};
   profile.disk_permille = 0;
@@ -403,14 +400,10 @@ Profile DefaultProfile() {
                    {Theme::kRetryAcrossRestore, 14},
                    {Theme::kDuplicatedCreate, 12},
                    {Theme::kLaggingFollower, 14},
-                   {Theme::kCreatePhaseCrash, 14},
-                   {Theme::kRestorePhaseCrash, 14},
                    {Theme::kSlowTablet, 12},
                    {Theme::kPowerLossAfterCreate, 12},
                    {Theme::kDrop, 6},
-                   {Theme::kMasterTrouble, 7},
                    {Theme::kElectionStorm, 7},
-                   {Theme::kRecoveryCrash, 3},
                    {Theme::kIsolatedLeader, 12},
                    {Theme::kIsolatedMaster, 16},
                    {Theme::kRollingIsolation, 8},
@@ -425,10 +418,8 @@ Profile DefaultProfile() {
                    {Theme::kImportedSnapshot, 12},
                    {Theme::kLongScans, 8},
                    {Theme::kGrowAndShrink, 0},
-                   {Theme::kLateDuplicates, 0},
                    {Theme::kUnreadableRows, 0},
                    {Theme::kRottenFiles, 0},
-                   {Theme::kFailingCreate, 0},
                    {Theme::kBackInTime, 0}});
   profile.off_permille.fill(200);
   SwitchOff(&profile, {{Kind::kIncrement, 120},

@@ -35,9 +35,6 @@ enum class Theme : uint8_t {
   kRestoreTwice,          // the same snapshot, with writes in between
   kRestoreWriteCrash,     // what is written right after a restore must outlive a crash
   kBackToBack,            // two snapshots at nearly the same moment
-  kCreatePhaseCrash,      // a crash between two phases of a create
-  kRestorePhaseCrash,     // a crash between two phases of a restore
-  kLeaderMoves,           // leaders move between the phases of a snapshot
   kPowerLossAfterCreate,  // what is COMPLETE must be durable
   kRetryAcrossRestore,    // a request applied before a restore is retried after it
   kDrop,                  // a delete of a snapshot, and a crash in it
@@ -45,8 +42,6 @@ enum class Theme : uint8_t {
   kSlowTablet,            // one tablet is late with its part of a snapshot
   kLaggingFollower,       // a follower misses more than the log keeps, and has a store installed
   kElectionStorm,         // leaders and voters crash around elections
-  kMasterTrouble,         // the coordinator dies in the middle
-  kRecoveryCrash,         // a crash strikes recovery from a crash
   kIsolatedLeader,        // a tablet's leader is severed with some clients, while the others write on; then again
   kIsolatedMaster,        // the same with the master, over creates, deletes and lists
   kRollingIsolation,      // one leader after the other is severed, each about as long as an election takes
@@ -62,10 +57,8 @@ enum class Theme : uint8_t {
   kLongScans,             // scans of many pages, while messages come twice and what the pages are read from goes
   kGrowAndShrink,         // one change of a tablet's replicas after the other, and of what the last one brought
   kMasterToAndFro,        // one master leads, another, and the first again, while a snapshot waits for a tablet
-  kLateDuplicates,        // a replica comes and goes, and the requests about it come again seconds later
   kUnreadableRows,        // the disk can't read a table file while increments need its rows
   kRottenFiles,           // files rot while nobody reads them: logs, snapshots, stores. Then they are needed
-  kFailingCreate,         // the disk fails or is full while a snapshot is made
   kBackInTime,            // a restore to a moment between two snapshots, over leaders that move and clocks that differ
 };
 inline constexpr int kThemeCount = static_cast<int>(Theme::kBackInTime) + 1;
@@ -142,6 +135,7 @@ struct Profile {
   Range inspections;
   Range lists;
   Range drops;
+  Range encounters;  // see encounter_draft.h
   Range rows_per_table;
   Range duration_us;  // REQUIRES: at least 6 s, the length of a theme
 
@@ -164,6 +158,7 @@ struct Profile {
   uint32_t schedule_permille = 0;                   // plans with snapshot schedules
   uint32_t split_permille = 0;                      // plans whose tablets split
   uint32_t rare_permille = 0;                       // plans with one of the situations in rare_draft.h
+  uint32_t unlucky_permille = 0;                    // of the plans that wait for probes, those with unlucky places
   uint32_t relay_permille = 0;                      // plans with the relays of relay_draft.h
   uint32_t rounds_permille = 0;                     // plans of round_draft.h, if the system names its commands
   Range leases = {};                                // each with some rows
@@ -173,7 +168,8 @@ struct Profile {
   // matrix ("creating/power-loss"), and every probe if that is asked for.
   std::vector<std::string> floors = {};
   bool every_probe = false;
-  // Its plans change who is in a group, and split tablets. The probes of that are asked of no other profile.
+  // Its plans change who is in a group, split tablets and have schedules. The probes of that are asked of no other
+  // profile.
   bool changes_groups = false;
   uint64_t floor_plans = 1'000;
 };

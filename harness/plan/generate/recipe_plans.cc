@@ -14,56 +14,56 @@ namespace {
 constexpr uint64_t kScenesPerPlan = 6;
 constexpr int kSegmentsReplayed = 6;
 
-struct Scene {
+struct DrillScene {
   Drill::Action action = Drill::BACKUP;
   Drill::Fault fault = Drill::NO_FAULT;
 };
 
 // The first round has this order, which begins with what goes wrong most often. A scene may be listed several times.
 constexpr std::array kScenes = {
-    Scene{Drill::BACKUP, Drill::LAST_WRITE},
-    Scene{Drill::ARCHIVE, Drill::FULL_DISK},
-    Scene{Drill::BACKUP, Drill::KILL},
-    Scene{Drill::EXPIRE},
-    Scene{Drill::BACKUP, Drill::FULL_DISK},
-    Scene{Drill::BACKUP, Drill::POWER_AFTER},
-    Scene{Drill::ARCHIVE, Drill::IO_ERROR},
-    Scene{Drill::BACKUP, Drill::IO_ERROR},
-    Scene{Drill::FAIL_OVER},
-    Scene{Drill::BACKUP, Drill::CRASH},
-    Scene{Drill::EXPIRE, Drill::KILL},
-    Scene{Drill::ARCHIVE, Drill::POWER_AFTER},
-    Scene{Drill::RESTORE, Drill::IO_ERROR},
-    Scene{Drill::BACKUP, Drill::EXPIRY},
-    Scene{Drill::BACKUP, Drill::LAST_WRITE},
-    Scene{Drill::RESTORE_AND_GO_ON},
-    Scene{Drill::BACKUP, Drill::TWICE},
-    Scene{Drill::BACKUP, Drill::POWER},
-    Scene{Drill::ARCHIVE, Drill::KILL},
-    Scene{Drill::BACKUP, Drill::CUT},
-    Scene{Drill::RESTORE, Drill::FULL_DISK},
-    Scene{Drill::BACKUP, Drill::PAUSE},
-    Scene{Drill::EXPIRE, Drill::IO_ERROR},
-    Scene{Drill::RETURN_TO_FILES},
-    Scene{Drill::RESTORE, Drill::KILL},
-    Scene{Drill::MARK_TIME},
-    Scene{Drill::BACKUP, Drill::KILL},
-    Scene{Drill::EXPIRE, Drill::FULL_DISK},
-    Scene{Drill::ARCHIVE, Drill::POWER},
-    Scene{Drill::BACKUP, Drill::LAST_WRITE},
-    Scene{Drill::RESTORE, Drill::CUT},
-    Scene{Drill::EXPIRE, Drill::POWER},
-    Scene{Drill::BACKUP, Drill::IO_ERROR},
-    Scene{Drill::BACKUP, Drill::POWER_AFTER},
-    Scene{Drill::EXPIRE, Drill::POWER_AFTER},
-    Scene{Drill::RESTORE, Drill::IO_ERROR},
+    DrillScene{Drill::BACKUP, Drill::LAST_WRITE},
+    DrillScene{Drill::ARCHIVE, Drill::FULL_DISK},
+    DrillScene{Drill::BACKUP, Drill::KILL},
+    DrillScene{Drill::EXPIRE},
+    DrillScene{Drill::BACKUP, Drill::FULL_DISK},
+    DrillScene{Drill::BACKUP, Drill::POWER_AFTER},
+    DrillScene{Drill::ARCHIVE, Drill::IO_ERROR},
+    DrillScene{Drill::BACKUP, Drill::IO_ERROR},
+    DrillScene{Drill::FAIL_OVER},
+    DrillScene{Drill::BACKUP, Drill::CRASH},
+    DrillScene{Drill::EXPIRE, Drill::KILL},
+    DrillScene{Drill::ARCHIVE, Drill::POWER_AFTER},
+    DrillScene{Drill::RESTORE, Drill::IO_ERROR},
+    DrillScene{Drill::BACKUP, Drill::EXPIRY},
+    DrillScene{Drill::BACKUP, Drill::LAST_WRITE},
+    DrillScene{Drill::RESTORE_AND_GO_ON},
+    DrillScene{Drill::BACKUP, Drill::TWICE},
+    DrillScene{Drill::BACKUP, Drill::POWER},
+    DrillScene{Drill::ARCHIVE, Drill::KILL},
+    DrillScene{Drill::BACKUP, Drill::CUT},
+    DrillScene{Drill::RESTORE, Drill::FULL_DISK},
+    DrillScene{Drill::BACKUP, Drill::PAUSE},
+    DrillScene{Drill::EXPIRE, Drill::IO_ERROR},
+    DrillScene{Drill::RETURN_TO_FILES},
+    DrillScene{Drill::RESTORE, Drill::KILL},
+    DrillScene{Drill::MARK_TIME},
+    DrillScene{Drill::BACKUP, Drill::KILL},
+    DrillScene{Drill::EXPIRE, Drill::FULL_DISK},
+    DrillScene{Drill::ARCHIVE, Drill::POWER},
+    DrillScene{Drill::BACKUP, Drill::LAST_WRITE},
+    DrillScene{Drill::RESTORE, Drill::CUT},
+    DrillScene{Drill::EXPIRE, Drill::POWER},
+    DrillScene{Drill::BACKUP, Drill::IO_ERROR},
+    DrillScene{Drill::BACKUP, Drill::POWER_AFTER},
+    DrillScene{Drill::EXPIRE, Drill::POWER_AFTER},
+    DrillScene{Drill::RESTORE, Drill::IO_ERROR},
 };
-constexpr std::array kCalmScenes = {Scene{Drill::MARK_TIME}, Scene{Drill::BACKUP}, Scene{Drill::RESTORE},
-                                    Scene{Drill::EXPIRE}};
+constexpr std::array kCalmScenes = {DrillScene{Drill::MARK_TIME}, DrillScene{Drill::BACKUP}, DrillScene{Drill::RESTORE},
+                                    DrillScene{Drill::EXPIRE}};
 
-bool IsPowerLoss(const Scene& scene) { return scene.fault == Drill::POWER || scene.fault == Drill::POWER_AFTER; }
+bool IsPowerLoss(const DrillScene& scene) { return scene.fault == Drill::POWER || scene.fault == Drill::POWER_AFTER; }
 
-bool Allows(const BackupProcedure& recipe, const Scene& scene) {
+bool Allows(const BackupProcedure& recipe, const DrillScene& scene) {
   switch (scene.action) {
     case Drill::ARCHIVE:
       return recipe.archives;
@@ -81,24 +81,24 @@ bool Allows(const BackupProcedure& recipe, const Scene& scene) {
   }
 }
 
-std::vector<Scene> ScenesOf(const PlaceInCampaign& place, const BackupProcedure& recipe) {
+std::vector<DrillScene> ScenesOf(const PlaceInCampaign& place, const BackupProcedure& recipe) {
   const bool is_calm = !place.has_faults || place.number == 0;
-  std::vector<Scene> all(kScenes.begin(), kScenes.end());
+  std::vector<DrillScene> all(kScenes.begin(), kScenes.end());
   if (is_calm) all.assign(kCalmScenes.begin(), kCalmScenes.end());
-  std::erase_if(all, [&recipe](const Scene& scene) { return !Allows(recipe, scene); });
+  std::erase_if(all, [&recipe](const DrillScene& scene) { return !Allows(recipe, scene); });
   if (place.number == 0) return all;
-  std::vector<Scene> scenes;
+  std::vector<DrillScene> scenes;
   for (uint64_t turn = (place.number - 1) * kScenesPerPlan; scenes.size() < kScenesPerPlan; ++turn) {
-    std::vector<Scene> round = all;
+    std::vector<DrillScene> round = all;
     for (size_t i = 1; i < round.size() && turn >= all.size(); ++i) {
       std::swap(round[i], round[sut::Mix({place.seed, turn / all.size(), i}) % (i + 1)]);
     }
     scenes.push_back(round[turn % all.size()]);
   }
   // After these the repository may be of no use, and nobody is to blame.
-  const auto is_final = [&recipe](const Scene& scene) { return IsPowerLoss(scene) && !recipe.is_durable; };
-  std::ranges::stable_partition(scenes, [](const Scene& scene) { return scene.action != Drill::RETURN_TO_FILES; });
-  const auto finals = std::ranges::stable_partition(scenes, [&](const Scene& scene) { return !is_final(scene); });
+  const auto is_final = [&recipe](const DrillScene& scene) { return IsPowerLoss(scene) && !recipe.is_durable; };
+  std::ranges::stable_partition(scenes, [](const DrillScene& scene) { return scene.action != Drill::RETURN_TO_FILES; });
+  const auto finals = std::ranges::stable_partition(scenes, [&](const DrillScene& scene) { return !is_final(scene); });
   if (!finals.empty()) scenes.erase(finals.begin() + 1, finals.end());
   return scenes;
 }
@@ -107,7 +107,7 @@ class SceneWriter {
  public:
   SceneWriter(const BackupProcedure& recipe, Plan* plan) : recipe_(recipe), plan_(plan) {}
 
-  void Write(const Scene& scene) {
+  void Write(const DrillScene& scene) {
     switch (scene.action) {
       case Drill::RESTORE:
         return Restore(Drill::RESTORE, scene.fault);
@@ -205,7 +205,7 @@ class SceneWriter {
 void AddRecipeSteps(const PlaceInCampaign& place, const BackupProcedure& recipe, Plan* plan) {
   SceneWriter writer(recipe, plan);
   writer.Write({Drill::BACKUP});
-  for (const Scene& scene : ScenesOf(place, recipe)) writer.Write(scene);
+  for (const DrillScene& scene : ScenesOf(place, recipe)) writer.Write(scene);
 }
 
 }  // namespace holdfast::plan

@@ -6,99 +6,112 @@
 #include "harness/plan/generate/theme_parts.h"
 
 namespace holdfast::plan {
-namespace {
 
-class ScheduleDraft {
- public:
-  ScheduleDraft(uint32_t number, uint64_t at_us, Draft* draft)
-      : draft_(draft), made_{.number = number, .at_us = at_us, .tables = {}} {}
-
-  void Play() {
-    Create();
-    for (uint64_t n = draft_->Between(1, 3); n > 0; --n) Restore();
-    if (draft_->Chance(500)) UndoAny();
-    if (draft_->Chance(400)) DrawRhythm(Add(AnyTimeUs())->mutable_change());
-    if (!draft_->Chance(300)) return;
-    const uint64_t at_us = draft_->NearAny([](const Step& step) { return step.schedule().has_restore(); });
-    Add(std::max(at_us, made_.at_us))->mutable_delete_();
+void ScheduleDraft::AddFirst() {
+  CreatedSnapshot& first = first_.emplace();
+  first.number = ++count_;
+  first.at_us = draft_->Between(0, draft_->duration_us() / 4);
+  const bool has_all = draft_->Chance(500);
+  const uint32_t only = draft_->AnyTablet().table;
+  for (uint32_t table = 0; table < draft_->shape().tables(); ++table) {
+    if (has_all || table == only) first.tables.push_back(table);
   }
+  retention_us_ = Create(first)->schedule().create().retention_us();
+  const auto any_time_us = [&] { return draft_->Between(first.at_us, draft_->duration_us()); };
+  for (uint64_t n = draft_->Between(1, 3); n > 0; --n) Restore(any_time_us());
+  if (draft_->Chance(500)) UndoAny();
+  while (draft_->Chance(450)) Change(any_time_us());
+  if (draft_->Chance(250)) CreateAnother(any_time_us(), draft_->AnyTablet().table);
+  if (!draft_->Chance(300)) return;
+  Delete(std::max(first.at_us, draft_->NearAny([](const Step& step) { return step.schedule().has_restore(); })));
+}
 
- private:
-  uint64_t AnyTimeUs() { return draft_->Between(made_.at_us, draft_->duration_us()); }
+Step* ScheduleDraft::Add(uint64_t at_us, uint32_t schedule) {
+  Step* const step = draft_->Add(at_us);
+  step->mutable_schedule()->set_client(draft_->clients().ClientOf({}));
+  step->mutable_schedule()->set_schedule(schedule);
+  return step;
+}
 
-  ScheduleOperation* Add(uint64_t at_us) {
-    ScheduleOperation* operation = draft_->Add(at_us)->mutable_schedule();
-    operation->set_client(draft_->clients().ClientOf({}));
-    operation->set_schedule(made_.number);
-    return operation;
+template <typename Rhythm>
+void ScheduleDraft::DrawRhythm(Rhythm* rhythm) {
+  rhythm->set_interval_us(draft_->Chance(100) ? Ms(600'000) : draft_->BetweenMs(1000, 5000));
+  rhythm->set_retention_us(rhythm->interval_us() * draft_->Between(2, 7) / 2);
+}
+
+Step* ScheduleDraft::Create(const CreatedSnapshot& schedule) {
+  Step* const step = Add(schedule.at_us, schedule.number);
+  ScheduleOperation::Create* const create = step->mutable_schedule()->mutable_create();
+  create->mutable_tables()->Assign(schedule.tables.begin(), schedule.tables.end());
+  DrawRhythm(create);
+  return step;
+}
+
+Step* ScheduleDraft::CreateAnother(uint64_t at_us, uint32_t table) {
+  const CreatedSnapshot another{.number = ++count_, .at_us = at_us, .tables = {table}};
+  const uint64_t restore_us = at_us + draft_->BetweenMs(1500, 4000);
+  ScheduleOperation* const restore = AddRestore(restore_us)->mutable_schedule();
+  restore->set_schedule(another.number);
+  restore->mutable_restore()->set_back_us(draft_->Between(1, restore_us - at_us));
+  return Create(another);
+}
+
+Step* ScheduleDraft::Change(uint64_t at_us) {
+  Step* const step = Add(at_us, first_->number);
+  ScheduleOperation::Change* const change = step->mutable_schedule()->mutable_change();
+  DrawRhythm(change);
+  const uint64_t left_out = draft_->Between(0, 2);
+  if (left_out == 1) change->clear_interval_us();
+  if (left_out == 2) change->clear_retention_us();
+  return step;
+}
+
+Step* ScheduleDraft::Delete(uint64_t at_us) {
+  Step* const step = Add(at_us, first_->number);
+  step->mutable_schedule()->mutable_delete_();
+  return step;
+}
+
+Step* ScheduleDraft::AddRestore(uint64_t at_us) {
+  draft_->clients().AddBurst({.at_us = at_us, .spread_us = Ms(300), .count = draft_->Between(0, 5)});
+  if (first_) draft_->clients().Observe(at_us + draft_->BetweenMs(300, 1200), *first_);
+  Step* const step = Add(at_us, first_ ? first_->number : 0);
+  step->mutable_schedule()->mutable_restore()->set_restoration(
+      static_cast<uint32_t>(++draft_->mutable_counts()->restores));
+  return step;
+}
+
+Step* ScheduleDraft::Restore(uint64_t at_us) {
+  if (draft_->Chance(400)) draft_->faults().WrongClock(draft_->Between(first_->at_us, at_us), draft_->AnyTarget());
+  const uint64_t kept_us = std::min(retention_us_, at_us - first_->at_us);
+  const uint64_t back_us = 1 + draft_->Between(draft_->Chance(500) ? kept_us * 2 / 3 : 0, kept_us * 11 / 10);
+  const uint64_t writes_us = at_us - std::min(at_us, back_us + Ms(20));
+  draft_->clients().AddBurst({.at_us = writes_us, .spread_us = Ms(40), .count = 4, .writes_only = true});
+  Step* const step = AddRestore(at_us);
+  ScheduleOperation::Restore* const restore = step->mutable_schedule()->mutable_restore();
+  restore->set_back_us(back_us);
+  if (draft_->Chance(400)) {
+    AddRestore(at_us + draft_->BetweenMs(200, 2500))
+        ->mutable_schedule()
+        ->mutable_restore()
+        ->set_undoes(restore->restoration());
   }
+  return step;
+}
 
-  template <typename Rhythm>
-  void DrawRhythm(Rhythm* rhythm) {
-    rhythm->set_interval_us(draft_->Chance(100) ? Ms(600'000) : draft_->BetweenMs(1000, 5000));
-    rhythm->set_retention_us(rhythm->interval_us() * draft_->Between(2, 7) / 2);
-  }
+Step* ScheduleDraft::RestoreTo(uint64_t at_us, uint64_t moment_us) {
+  Step* const step = AddRestore(at_us);
+  step->mutable_schedule()->mutable_restore()->set_back_us(at_us - moment_us);
+  return step;
+}
 
-  void Create() {
-    const bool has_all = draft_->Chance(500);
-    const uint32_t only = draft_->AnyTablet().table;
-    for (uint32_t table = 0; table < draft_->shape().tables(); ++table) {
-      if (has_all || table == only) made_.tables.push_back(table);
-    }
-    ScheduleOperation::Create* create = Add(made_.at_us)->mutable_create();
-    create->mutable_tables()->Assign(made_.tables.begin(), made_.tables.end());
-    DrawRhythm(create);
-    retention_us_ = create->retention_us();
-  }
-
-  ScheduleOperation::Restore* AddRestore(uint64_t at_us) {
-    draft_->clients().AddBurst({.at_us = at_us, .spread_us = Ms(300), .count = draft_->Between(0, 5)});
-    draft_->clients().Observe(at_us + draft_->BetweenMs(300, 1200), made_);
-    ScheduleOperation::Restore* restore = Add(at_us)->mutable_restore();
-    restore->set_restoration(static_cast<uint32_t>(++draft_->mutable_counts()->restores));
-    return restore;
-  }
-
-  void Restore() {
-    const uint64_t at_us = AnyTimeUs();
-    if (draft_->Chance(300)) {
-      draft_->faults().TroubleWhen(
-          at_us, {"tablet.snapshot.cut", "tablet.snapshot.marked", "tablet.restore.begun", "master.reconcile.reply"},
-          kNodeBackUs);
-    }
-    if (draft_->Chance(400)) draft_->faults().WrongClock(draft_->Between(made_.at_us, at_us), draft_->AnyTarget());
-    // Many moments lie near the far end of what is kept, on either side of it.
-    const uint64_t kept_us = std::min(retention_us_, at_us - made_.at_us);
-    const uint64_t back_us = 1 + draft_->Between(draft_->Chance(500) ? kept_us * 2 / 3 : 0, kept_us * 11 / 10);
-    const uint64_t moment_us = at_us - std::min(at_us, back_us + Ms(20));
-    draft_->clients().AddBurst({.at_us = moment_us, .spread_us = Ms(40), .count = 4, .writes_only = true});
-    AddRestore(at_us)->set_back_us(back_us);
-    if (draft_->Chance(400)) Undo(static_cast<uint32_t>(draft_->counts().restores), at_us);
-  }
-
-  void UndoAny() {
-    // Restorations are numbered in the order in which they were added.
-    const std::vector<uint64_t> times_us = draft_->TimesOf(
-        [](const Step& step) { return step.snapshot().has_restore() || step.schedule().has_restore(); });
-    const uint64_t number = draft_->Between(1, times_us.size());
-    Undo(static_cast<uint32_t>(number), std::max(made_.at_us, times_us[number - 1]));
-  }
-
-  void Undo(uint32_t restoration, uint64_t after_us) {
-    AddRestore(after_us + draft_->BetweenMs(200, 2500))->set_undoes(restoration);
-  }
-
-  Draft* const draft_;
-  CreatedSnapshot made_;  // The schedule has a number, a time and tables, like a snapshot.
-  uint64_t retention_us_ = 0;
-};
-
-}  // namespace
-
-void AddSchedules(Draft* draft) {
-  ScheduleDraft(1, draft->Between(0, draft->duration_us() / 4), draft).Play();
-  // The second one is refused unless it has other tables, or the first one is gone.
-  if (draft->Chance(250)) ScheduleDraft(2, draft->Between(0, draft->duration_us()), draft).Play();
+void ScheduleDraft::UndoAny() {
+  // Restorations are numbered in the order in which they were added.
+  const std::vector<uint64_t> times_us =
+      draft_->TimesOf([](const Step& step) { return step.snapshot().has_restore() || step.schedule().has_restore(); });
+  const uint64_t number = draft_->Between(1, times_us.size());
+  const uint64_t at_us = std::max(first_->at_us, times_us[number - 1]) + draft_->BetweenMs(200, 2500);
+  AddRestore(at_us)->mutable_schedule()->mutable_restore()->set_undoes(static_cast<uint32_t>(number));
 }
 
 void RemoveDisturbances(Plan* plan) {

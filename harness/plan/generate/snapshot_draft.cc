@@ -38,6 +38,10 @@ CreatedSnapshot SnapshotDraft::CreateOfAll(uint64_t at_us) {
   return CreateOf(at_us, AllTables(), draft_->keeps_history());
 }
 
+CreatedSnapshot SnapshotDraft::CreateWith(uint64_t at_us, uint32_t table) {
+  return draft_->Chance(500) ? CreateOf(at_us, {table}, draft_->keeps_history()) : CreateOfAll(at_us);
+}
+
 CreatedSnapshot SnapshotDraft::CreateWithHistory(uint64_t at_us) {
   return CreateOf(at_us, AllTables(), /*keeps_history=*/true);
 }

@@ -26,6 +26,8 @@ class SnapshotDraft {
   // Creates a snapshot of some tables, or of all. `clients` as in Burst, also below.
   CreatedSnapshot Create(uint64_t at_us, const std::vector<uint32_t>& clients = {});
   CreatedSnapshot CreateOfAll(uint64_t at_us);
+  // Creates a snapshot of this table, or of all.
+  CreatedSnapshot CreateWith(uint64_t at_us, uint32_t table);
   // Creates a snapshot of all tables that keeps history, also if the others of the plan don't.
   CreatedSnapshot CreateWithHistory(uint64_t at_us);
   // REQUIRES: at_us is not before the create.

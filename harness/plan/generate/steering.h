@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "harness/plan/capabilities.h"
+#include "harness/plan/pairs.h"
 #include "harness/plan/plan.pb.h"
 
 namespace holdfast::plan {
@@ -31,6 +32,7 @@ struct Steering {
   std::vector<Setting> pinned = {};
   std::vector<Avoided> avoided = {};
   std::map<std::string, uint64_t> met = {};  // by PairName of command_phases.h
+  PairCounts pairs = {};                     // The generator aims by these, see encounter_draft.h.
 };
 
 void Steer(const Steering& steering, const Capabilities& system, Plan* plan);

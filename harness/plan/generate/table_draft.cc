@@ -17,10 +17,14 @@ bool TableDraft::can_change_groups() const {
   return !damages_disks && draft_->counts().imports == 0;
 }
 
+bool TableDraft::can_lose_disk() const {
+  const Shape& shape = draft_->shape();
+  return can_change_groups() && MasterCount(shape) < shape.nodes() && shape.replication_factor() >= 3;
+}
+
 bool TableDraft::LoseDisk(uint64_t at_us, Range restart_after_us) {
+  if (!can_lose_disk()) return false;
   const uint32_t masters = MasterCount(draft_->shape());
-  if (!can_change_groups() || masters == draft_->shape().nodes() || draft_->shape().replication_factor() < 3)
-    return false;
   ++draft_->mutable_counts()->group_changes;
   fault::DiskLoss* loss = draft_->AddFault(at_us)->mutable_disk_loss();
   *loss->mutable_target() = draft_->Node(static_cast<uint32_t>(draft_->Between(masters + 1, draft_->shape().nodes())));

@@ -38,6 +38,8 @@ class TableDraft {
   CreatedSnapshot Import(uint64_t at_us, const Exported& exported, uint32_t shift);
   void Damage(uint64_t at_us, const Exported& exported);
 
+  bool can_change_groups() const;
+  bool can_lose_disk() const;
   // These return whether the step was put in.
   // Removes the replica, adds one, or replaces it.
   bool ChangeReplicas(uint64_t at_us, Membership::Kind kind, fault::Target target);
@@ -45,8 +47,6 @@ class TableDraft {
   bool LoseDisk(uint64_t at_us, Range restart_after_us);
 
  private:
-  bool can_change_groups() const;
-
   Draft* const draft_;
 };
 

@@ -75,42 +75,6 @@ void PlayBackToBack(uint64_t at_us, Draft* draft) {
   RestoreLater(first, draft);
 }
 
-void PlayCreatePhaseCrash(uint64_t at_us, Draft* draft) {
-  draft->faults().TroubleWhen(
-      at_us,
-      {"tablet.snapshot.cut", "tablet.snapshot.begun", "tablet.snapshot.flushed", "tablet.snapshot.linked",
-       "tablet.snapshot.metadata_written", "tablet.snapshot.renamed", "tablet.snapshot.marked"},
-      {100'000, 3'000'000});
-  const auto snapshot = draft->snapshots().Create(at_us);
-  Work(at_us, 800, draft);
-  RestoreLater(snapshot, draft);
-}
-
-void PlayRestorePhaseCrash(uint64_t at_us, Draft* draft) {
-  const auto snapshot = draft->snapshots().Create(at_us);
-  Work(at_us, 1000, draft);
-  const uint64_t restore_us = at_us + draft->BetweenMs(1000, 3000);
-  draft->faults().TroubleWhen(restore_us,
-                              {"tablet.restore.begun", "tablet.restore.staged", "tablet.restore.carried_over",
-                               "tablet.restore.committed", "tablet.restore.swapped"},
-                              {100'000, 3'000'000});
-  draft->snapshots().Restore(restore_us, snapshot.number);
-  Work(restore_us, 800, draft);
-  draft->clients().Observe(restore_us + draft->BetweenMs(500, 3000), snapshot);
-}
-
-void PlayLeaderMoves(uint64_t at_us, Draft* draft) {
-  const auto snapshot = draft->snapshots().Create(at_us);
-  for (uint64_t n = draft->Between(1, 3); n > 0; --n)
-    draft->MoveLeader(at_us + draft->BetweenMs(0, 300), draft->Chance(250));
-  Work(at_us, 600, draft);
-  const uint64_t restore_us = RestoreLater(snapshot, draft);
-  draft->MoveLeader(restore_us + draft->BetweenMs(0, 300), draft->Chance(250));
-  // Followers must have come along: one of them leads now.
-  draft->MoveLeader(restore_us + draft->BetweenMs(500, 1500), false);
-  draft->clients().Observe(restore_us + draft->BetweenMs(1500, 2500), snapshot);
-}
-
 void PlayPowerLossAfterCreate(uint64_t at_us, Draft* draft) {
   Work(at_us, 100, draft);
   const auto snapshot = draft->snapshots().Create(at_us + Ms(100));
@@ -261,28 +225,6 @@ void PlayElectionStorm(uint64_t at_us, Draft* draft) {
                              .writes_only = true});
 }
 
-void PlayMasterTrouble(uint64_t at_us, Draft* draft) {
-  const auto snapshot = draft->snapshots().Create(at_us);
-  Work(at_us, 800, draft);
-  const uint64_t trouble_us = at_us + draft->BetweenMs(0, 400);
-  if (!draft->Chance(400) ||
-      !draft->faults().TroubleWhen(
-          at_us, {"master.reconcile.begun", "master.reconcile.called", "master.reconcile.reply"}, kLaterUs)) {
-    draft->faults().TakeAway(trouble_us, draft->MasterLeader(), kLaterUs);
-  }
-  draft->snapshots().List(trouble_us + draft->BetweenMs(200, 2000));
-  if (draft->Chance(400)) draft->snapshots().Drop(trouble_us + draft->BetweenMs(500, 3000), snapshot.number);
-}
-
-void PlayRecoveryCrash(uint64_t at_us, Draft* draft) {
-  Work(at_us, 200, draft);
-  const uint64_t crash_us = at_us + Ms(100);
-  draft->faults().TroubleWhen(crash_us, {"node.recovery.begun", "tablet.store.opened", "node.recovery.finished"},
-                              kSoonUs);
-  draft->faults().Crash(crash_us, draft->AnyTarget(), kSoonUs);
-  Work(crash_us, 2000, draft);
-}
-
 // A restore, and whatever else its snapshot can be asked for before it is over; a tablet that is away makes it last.
 void PlayRivals(uint64_t at_us, Draft* draft) {
   const auto snapshot = draft->snapshots().Create(at_us);
@@ -342,9 +284,6 @@ constexpr std::array<ThemeEntry, kThemeCount> kThemes = {{
     {{.snapshots = 1, .restores = 2, .faults = 0}, PlayRestoreTwice},
     {{.snapshots = 1, .restores = 1, .faults = 1}, PlayRestoreWriteCrash},
     {{.snapshots = 2, .restores = 1, .faults = 0}, PlayBackToBack},
-    {{.snapshots = 1, .restores = 1, .faults = 1}, PlayCreatePhaseCrash},
-    {{.snapshots = 1, .restores = 1, .faults = 1}, PlayRestorePhaseCrash},
-    {{.snapshots = 1, .restores = 1, .faults = 0}, PlayLeaderMoves},
     {{.snapshots = 1, .restores = 1, .faults = 1}, PlayPowerLossAfterCreate},
     {{.snapshots = 1, .restores = 1, .faults = 1}, PlayRetryAcrossRestore},
     {{.snapshots = 1, .restores = 0, .faults = 1}, PlayDrop},
@@ -352,8 +291,6 @@ constexpr std::array<ThemeEntry, kThemeCount> kThemes = {{
     {{.snapshots = 1, .restores = 1, .faults = 1}, PlaySlowTablet},
     {{.snapshots = 1, .restores = 0, .faults = 2}, PlayLaggingFollower},
     {{.snapshots = 0, .restores = 0, .faults = 3}, PlayElectionStorm},
-    {{.snapshots = 1, .restores = 0, .faults = 1}, PlayMasterTrouble},
-    {{.snapshots = 0, .restores = 0, .faults = 2}, PlayRecoveryCrash},
     {{.snapshots = 0, .restores = 0, .faults = 2}, PlayIsolatedLeader},
     {{.snapshots = 2, .restores = 0, .faults = 1}, PlayIsolatedMaster},
     {{.snapshots = 0, .restores = 0, .faults = 4}, PlayRollingIsolation},
@@ -369,10 +306,8 @@ constexpr std::array<ThemeEntry, kThemeCount> kThemes = {{
     {{.snapshots = 1, .restores = 1, .faults = 2}, PlayLongScans},
     {{.snapshots = 1, .restores = 0, .faults = 1}, PlayGrowAndShrink},
     {{.snapshots = 2, .restores = 1, .faults = 3}, PlayMasterToAndFro},
-    {{.snapshots = 1, .restores = 0, .faults = 2}, PlayLateDuplicates},
     {{.snapshots = 0, .restores = 0, .faults = 2}, PlayUnreadableRows},
     {{.snapshots = 1, .restores = 1, .faults = 3}, PlayRottenFiles},
-    {{.snapshots = 1, .restores = 1, .faults = 1}, PlayFailingCreate},
     {{.snapshots = 3, .restores = 2, .faults = 1}, PlayBackInTime},
 }};
 

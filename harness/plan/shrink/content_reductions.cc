@@ -136,10 +136,8 @@ bool RemoveWhen(Plan* plan, size_t position) {
   Step* step = StepAt(plan, position);
   if (step == nullptr || !step->has_when()) return false;
   // The node that would hit the probe is not known without one.
-  if (faults::NamesNobody(step->fault())) {
-    if (!step->when().has_target()) return false;
-    faults::AimAt(step->when().target(), step->mutable_fault());
-  }
+  const fault::Target where = step->when().target();
+  if (AimAtProbe(where, step) && !step->when().has_target()) return false;
   step->clear_when();
   return true;
 }
@@ -151,6 +149,8 @@ bool SimplifyWhen(Plan* plan, size_t position) {
   step->mutable_when()->clear_target();
   step->mutable_when()->clear_deadline_us();
   step->mutable_when()->clear_changes_later();
+  step->mutable_when()->clear_times();
+  step->mutable_when()->clear_of();
   return true;
 }
 

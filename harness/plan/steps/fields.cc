@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "faults/fault_kinds.h"
+
 namespace holdfast::plan {
 namespace {
 
@@ -65,6 +67,18 @@ void ForEachTarget(Step* step, const std::function<void(fault::Target* target)>&
   ForEachMessage(step, [&change](Message* message) {
     if (message->GetDescriptor() == fault::Target::descriptor()) change(static_cast<fault::Target*>(message));
   });
+}
+
+bool AimAtProbe(const fault::Target& target, Step* step) {
+  if (!step->has_fault()) return false;
+  bool is_aimed = faults::NamesNobody(step->fault());
+  faults::AimAt(target, step->mutable_fault());
+  ForEachTarget(step, [&](fault::Target* named) {
+    if (named->role() != fault::Target::AT_PROBE) return;
+    *named = target;
+    is_aimed = true;
+  });
+  return is_aimed;
 }
 
 }  // namespace holdfast::plan

@@ -19,6 +19,8 @@ void ChangeNumbers(std::string_view field, Step* step,
                    const std::function<bool(const google::protobuf::Message& in, uint32_t* number)>& change);
 void ForEachKey(Step* step, const std::function<void(std::string* key)>& change);
 void ForEachTarget(Step* step, const std::function<void(fault::Target* target)>& change);
+// Lets a fault that was to strike the node at its probe strike this target. Returns whether it was such a fault.
+bool AimAtProbe(const fault::Target& target, Step* step);
 
 }  // namespace holdfast::plan
 

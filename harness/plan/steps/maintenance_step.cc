@@ -13,7 +13,9 @@ class Maintain final : public StepKind {
   bool Is(const Step& step) const override { return step.has_maintenance(); }
   absl::Status Check(const Step& step, PlanSoFar* plan) const override {
     if (!Maintenance::Kind_IsValid(step.maintenance().kind())) return faults::Refuse("unknown kind of maintenance");
-    return plan->CheckReplica("maintenance", step.maintenance().target());
+    const fault::Target& target = step.maintenance().target();
+    if (faults::IsOfMaster(target) && !plan->system.has_driver) return plan->CheckTarget(target);
+    return plan->CheckReplica("maintenance", target);
   }
   std::string Text(const Step& step, faults::Words words) const override {
     return absl::StrCat(step.maintenance().kind() == Maintenance::COMPACT ? "compact " : "flush ",

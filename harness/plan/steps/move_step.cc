@@ -17,12 +17,15 @@ class Move final : public StepKind {
     if (plan->GroupSize(move.master()) == 1) return Refuse("a leader move in a group of one replica");
     if (move.master() && (move.table() != 0 || move.tablet() != 0))
       return Refuse("a move of the master names a tablet");
+    if (move.steps_down() && plan->system.has_driver)
+      return Refuse("leaders of ", plan->system.name, " can't be told to step down");
     return plan->CheckTablet(move.table(), move.tablet());
   }
   std::string Text(const Step& step, faults::Words words) const override {
     const LeaderMove& move = step.move();
-    return absl::StrCat("move the leader", faults::OfGroupText(move.master(), move.table(), move.tablet(), words),
-                        " to follower ", move.ordinal());
+    const std::string group = faults::OfGroupText(move.master(), move.table(), move.tablet(), words);
+    if (move.steps_down()) return absl::StrCat("the leader", group, " steps down");
+    return absl::StrCat("move the leader", group, " to follower ", move.ordinal());
   }
   std::string Group(const Step& /*step*/) const override { return "disturbance"; }
 };

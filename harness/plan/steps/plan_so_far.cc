@@ -1,5 +1,9 @@
 #include "harness/plan/steps/plan_so_far.h"
 
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_join.h"
 #include "faults/refuse.h"
 #include "harness/plan/damaged_nodes.h"
 
@@ -42,6 +46,9 @@ absl::Status PlanSoFar::CheckTarget(const fault::Target& target) const {
   const bool of_tablet = target.role() == fault::Target::LEADER || target.role() == fault::Target::FOLLOWER;
   const bool follower = target.role() == fault::Target::FOLLOWER || target.role() == fault::Target::MASTER_FOLLOWER;
   if (!fault::Target::Role_IsValid(target.role())) return Refuse("unknown role");
+  if (target.role() == fault::Target::AT_PROBE && !is_fault_at_probe) {
+    return Refuse("the role AT_PROBE is only for the targets of a fault with `when`");
+  }
   if (by_number && (target.node() < 1 || target.node() > nodes())) {
     return Refuse("node ", target.node(), " of ", nodes(), "; nodes count from 1");
   }
@@ -68,6 +75,13 @@ absl::Status PlanSoFar::CheckReplica(const char* what, const fault::Target& targ
 absl::Status PlanSoFar::CheckDelay(const char* field, uint64_t us) const {
   if (us > kGapUsMax) return Refuse(field, " is ", us, ", more than ", kGapUsMax);
   return absl::OkStatus();
+}
+
+absl::Status PlanSoFar::CheckMessageKind(const std::string& kind) const {
+  const std::vector<std::string>& known = system.message_kinds;
+  // A system that can't tell messages apart lists the fault as refused.
+  if (known.empty() || std::ranges::count(known, kind) > 0) return absl::OkStatus();
+  return Refuse("unknown kind of message \"", absl::CHexEscape(kind), "\"; there are: ", absl::StrJoin(known, ", "));
 }
 
 absl::Status PlanSoFar::CheckKey(const std::string& key) const {

@@ -44,6 +44,7 @@ class PlanSoFar final : public faults::PlanRules {
   // As CheckTarget, and it is a replica of a tablet. `what` needs it.
   absl::Status CheckReplica(const char* what, const fault::Target& target) const;
   absl::Status CheckDelay(const char* field, uint64_t us) const override;
+  absl::Status CheckMessageKind(const std::string& kind) const override;
   absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckValue(const std::string& value) const;
   absl::Status CheckDamage() override;
@@ -59,6 +60,8 @@ class PlanSoFar final : public faults::PlanRules {
   const Plan& plan;
   const Capabilities& system;
   const TabletMap map;
+
+  bool is_fault_at_probe = false;  // The present step is a fault that waits for a probe.
 
   // --- What earlier steps have made. Each kind of step adds its own.
   std::map<uint32_t, int> snapshots = {};  // with the number of their tables

@@ -24,12 +24,20 @@ absl::Status CheckRhythm(const Rhythm& rhythm) {
   return Refuse("retention_us is ", rhythm.retention_us(), ", outside ", rhythm.interval_us(), "..", kDurationUsMax);
 }
 
+// Whether the field that is named fits the one that stays is for the cluster to say.
+absl::Status CheckChange(ScheduleOperation::Change change) {
+  if (change.interval_us() == 0) change.set_interval_us(kScheduleIntervalUsMin);
+  if (change.retention_us() == 0) change.set_retention_us(kDurationUsMax);
+  return CheckRhythm(change);
+}
+
 std::string SpanText(uint64_t us) { return absl::StrFormat("%.3f s", static_cast<double>(us) / 1e6); }
 
 template <typename Rhythm>
 std::string RhythmText(const Rhythm& rhythm) {
-  return absl::StrCat(": a snapshot every ", SpanText(rhythm.interval_us()), ", kept for ",
-                      SpanText(rhythm.retention_us()));
+  return absl::StrCat(
+      ": a snapshot ", rhythm.interval_us() == 0 ? "as often as before" : "every " + SpanText(rhythm.interval_us()),
+      ", kept ", rhythm.retention_us() == 0 ? "as long as before" : "for " + SpanText(rhythm.retention_us()));
 }
 
 absl::Status CheckMoment(const ScheduleOperation::Restore& restore, PlanSoFar* plan) {
@@ -59,7 +67,7 @@ class ScheduleKind final : public StepKind {
                                                    : Refuse("schedule ", number, " is created twice");
     }
     if (!plan->schedules.contains(number)) return Refuse("use of schedule ", number, ", which no earlier step creates");
-    if (operation.has_change()) return CheckRhythm(operation.change());
+    if (operation.has_change()) return CheckChange(operation.change());
     return operation.has_restore() ? CheckMoment(operation.restore(), plan) : absl::OkStatus();
   }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "faults/refuse.h"
+#include "harness/plan/placement.h"
 #include "harness/plan/steps/client_step.h"
 #include "harness/plan/steps/step_kinds.h"
 
@@ -43,6 +44,28 @@ absl::Status CheckCondition(const ClientOperation::Condition& condition, const P
   return Refuse("a condition is that a row is absent or has a value");
 }
 
+// Returns whether some step can leave a value under the key that an increment is refused for.
+bool MayHoldNoCounter(const std::string& key, const Plan& plan) {
+  constexpr int64_t kSmallDelta = int64_t{1} << 32;  // The increments of a whole plan can't overflow with these.
+  return std::ranges::any_of(plan.steps(), [&key](const Step& step) {
+    if (step.has_load()) return key.starts_with(kLoadKeyPrefix);
+    return std::ranges::any_of(step.client().write().mutations(), [&key](const Mutation& mutation) {
+      const bool is_large = mutation.delta() > kSmallDelta || mutation.delta() < -kSmallDelta;
+      return mutation.key() == key && (mutation.kind() == Mutation::PUT || is_large);
+    });
+  });
+}
+
+// Each of the later tablets is judged by itself, so the part of one must not be able to undo the part of another.
+absl::Status CheckAcrossSplit(const ClientOperation::Batch& batch, const Plan& plan) {
+  for (const Mutation& mutation : batch.mutations()) {
+    if (mutation.kind() != Mutation::INCREMENT || !MayHoldNoCounter(mutation.key(), plan)) continue;
+    return Refuse("a batch over both halves of a split increments ", Quoted(mutation.key()),
+                  ", which the plan also puts or may let overflow");
+  }
+  return absl::OkStatus();
+}
+
 std::string MutationText(const Mutation& mutation) {
   const std::string key = KeyText(mutation.key(), mutation.shown_key());
   switch (mutation.kind()) {
@@ -73,15 +96,20 @@ class Write final : public ClientStep {
     if (batch.mutations_size() > kBatchMutationsMax) return Refuse("a batch of ", batch.mutations_size(), " mutations");
     const auto tablet_of = [&](const std::string& key) { return plan.map.TabletOf(key, operation.table()); };
     const uint32_t first = tablet_of(batch.mutations(0).key());
+    const uint32_t together = ObjectsPerFirstTablet(plan.plan.shape());
+    bool is_across_split = false;
     for (const Mutation& mutation : batch.mutations()) {
       if (absl::Status status = CheckMutation(mutation, plan); !status.ok()) return status;
-      if (const uint32_t tablet = tablet_of(mutation.key()); tablet != first) {
+      const uint32_t tablet = tablet_of(mutation.key());
+      is_across_split = is_across_split || tablet != first;
+      if (tablet / together != first / together) {
         return Refuse("a batch over tablets ", first, " and ", tablet, "; all keys of a batch lie in one tablet");
       }
     }
+    if (is_across_split && !batch.has_condition()) return CheckAcrossSplit(batch, plan.plan);
     if (!batch.has_condition()) return absl::OkStatus();
     if (absl::Status status = CheckCondition(batch.condition(), plan); !status.ok()) return status;
-    if (tablet_of(batch.condition().key()) == first) return absl::OkStatus();
+    if (!is_across_split && tablet_of(batch.condition().key()) == first) return absl::OkStatus();
     return Refuse("a condition on another tablet than the write");
   }
   std::string OperationText(const ClientOperation& operation, faults::Words /*words*/) const override {

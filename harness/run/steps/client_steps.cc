@@ -1,7 +1,9 @@
 #include "harness/run/steps/client_steps.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -50,6 +52,16 @@ std::optional<CallResult> WithChangedRow(RunContext* run, const CallResult& answ
   return {};
 }
 
+// Returns the elements that belong to `object`; `objects` has one for each of them. Surplus elements belong to all.
+template <typename Element>
+std::vector<Element> PartOf(const std::vector<Element>& all, const std::vector<uint32_t>& objects, uint32_t object) {
+  std::vector<Element> part;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (i >= objects.size() || objects[i] == object) part.push_back(all[i]);
+  }
+  return part;
+}
+
 }  // namespace
 
 Call CallOf(const RunContext& run, const plan::Step& step) {
@@ -70,7 +82,37 @@ void ClientSteps::Execute(const plan::Step& step, uint32_t number, const CallDon
   ClientCall client{.call = CallOf(*run_, step), .step = number, .text = plan::StepText(step, run_->words)};
   client.impatient = sut::Mix({step.salt(), 1}) % kGivesUpOneIn == 0;
   client.call.deadline_us = run_->cluster->NowUs() + (client.impatient ? kImpatientUs : kPatientUs);
-  Send(client, then);
+  std::vector<uint32_t> objects;
+  if (run_->plan.shape().tablets_at_start() != 0 && step.client().has_write()) {
+    for (const Operation& part : client.call.operations)
+      objects.push_back(run_->map.ObjectOf(part.key, step.client().table()));
+  }
+  const bool is_across_split = std::ranges::any_of(objects, [&](uint32_t object) { return object != objects.front(); });
+  is_across_split ? SendAcrossSplit(client, objects, then) : Send(client, then);
+}
+
+void ClientSteps::SendAcrossSplit(const ClientCall& client, const std::vector<uint32_t>& objects,
+                                  const CallDone& then) {
+  const auto ends = std::make_shared<std::vector<std::pair<uint32_t, CallDone>>>();
+  const uint64_t sequence = run_->cluster->Invoke(client.call, [ends, objects, then](const CallResult& whole) {
+    for (const auto& [object, done] : *ends) {
+      CallResult part = whole;
+      part.results = PartOf(whole.results, objects, object);
+      done(part);
+    }
+    if (then) then(whole);
+  });
+  for (const uint32_t object : std::set(objects.begin(), objects.end())) {
+    ClientCall part = client;
+    part.call.object = object;
+    part.call.operations = PartOf(client.call.operations, objects, object);
+    part.in_timeline = ends->empty();
+    part.send = [&](const Call&, CallDone done) {
+      ends->emplace_back(object, std::move(done));
+      return sequence;
+    };
+    Send(part, nullptr);
+  }
 }
 
 void ClientSteps::Send(const ClientCall& client, const CallDone& then) {

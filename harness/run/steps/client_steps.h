@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "harness/cluster/call.h"
 #include "harness/plan/plan.pb.h"
@@ -45,6 +46,8 @@ class ClientSteps {
   uint64_t rows_written() const { return rows_written_; }
 
  private:
+  // Sends one batch, and records and judges it as one call for each of its objects.
+  void SendAcrossSplit(const ClientCall& client, const std::vector<uint32_t>& objects, const CallDone& then);
   void NoteSent(RunRecorder::Position position);
   void JudgeReply(const OpenOperation& open, const Call& call, bool impatient, const CallResult& result);
   void CountWrites(const Call& call, const CallResult& result);

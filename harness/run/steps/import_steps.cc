@@ -8,6 +8,17 @@
 
 namespace holdfast::run {
 
+bool ImportSteps::NamesAwaitedImport(const plan::Step& step) const {
+  if (!step.snapshot().has_restore() && !step.snapshot().has_delete_()) return false;
+  const uint32_t snapshot =
+      step.snapshot().has_restore() ? step.snapshot().restore().snapshot() : step.snapshot().delete_().snapshot();
+  return !run_->recorder.seen().imports().contains(snapshot) &&
+         std::ranges::any_of(run_->plan.steps(), [snapshot](const plan::Step& other) {
+           return other.has_when() && other.table().has_import_snapshot() &&
+                  other.table().import_snapshot().snapshot() == snapshot;
+         });
+}
+
 void ImportSteps::Execute(const plan::Step& step, uint32_t number) {
   switch (step.table().op_case()) {
     case plan::TableOperation::kExportSnapshot:

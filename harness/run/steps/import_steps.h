@@ -31,6 +31,9 @@ class ImportSteps {
 
   // Exports a snapshot, imports one, or damages an export. REQUIRES: the step does one of these.
   void Execute(const plan::Step& step, uint32_t number);
+  // Returns whether the step restores or deletes an import that still waits for its probe. No operator could ask for
+  // that, since the import makes up the snapshot's id.
+  bool NamesAwaitedImport(const plan::Step& step) const;
   // A restore of the snapshot was answered, imported or not.
   void OnRestored(uint32_t snapshot, RunRecorder::Position position, const CatalogueResult& result);
 

@@ -25,7 +25,7 @@ void MoveLeader(RunContext* run, const plan::LeaderMove& move, uint32_t step) {
   Counters* counters = run->result.mutable_counters();
   counters->set_leader_moves(counters->leader_moves() + 1);
   const uint32_t object = move.master() ? check::kMasterObject : move.table() * TabletsPerTable(*run) + move.tablet();
-  run->cluster->maintenance()->MoveLeader(object, *from, *to);
+  run->cluster->maintenance()->MoveLeader(object, *from, move.steps_down() ? 0 : *to);
 }
 
 void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t step) {
@@ -33,7 +33,9 @@ void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t st
   const auto node = TargetOf(*run, maintenance.target(), step);
   if (!node) return;
   using Kind = Maintenance::MaintenanceKind;
-  const uint32_t object = maintenance.target().table() * TabletsPerTable(*run) + maintenance.target().tablet();
+  const fault::Target& target = maintenance.target();
+  const uint32_t object =
+      faults::IsOfMaster(target) ? check::kMasterObject : target.table() * TabletsPerTable(*run) + target.tablet();
   const bool flushes = maintenance.kind() == plan::Maintenance::FLUSH;
   run->cluster->maintenance()->Maintain(*node, object, flushes ? Kind::kFlush : Kind::kCompact);
 }

@@ -4,7 +4,8 @@
 //
 // The step follows its probe at the same moment of cluster time, as an event of its own, so that the node first
 // finishes what it was doing. Only a crash can strike in the middle of that, and the cluster itself does it
-// (Probes::ArmProbeCrash). One thread.
+// (Probes::ArmProbeCrash). So can a fault of a disk with When::at_once, since arming it runs no code of the node. One
+// thread.
 
 #ifndef HARNESS_RUN_STEPS_TRIGGERS_H_
 #define HARNESS_RUN_STEPS_TRIGGERS_H_
@@ -27,7 +28,7 @@ class Triggers {
 
   // REQUIRES: the step waits for a probe.
   void Arm(const plan::Step& step, uint32_t number);
-  void OnProbe(uint32_t node, uint32_t probe);
+  void OnProbe(uint32_t node, uint32_t probe, std::optional<uint32_t> object = std::nullopt);
   // Gives up all steps that still wait, and notes that.
   void GiveUpAll();
 
@@ -37,10 +38,13 @@ class Triggers {
     std::optional<uint32_t> node;  // nullopt: any
     uint32_t nth = 1;
     uint32_t hits = 0;  // so far
-    plan::Step step;    // what is carried out then
+    plan::Step step;
   };
   static constexpr int64_t kDeadlineUs = 10'000'000;
 
+  // Returns whether the hit is one of those that the trigger counts.
+  bool IsFor(const Trigger& trigger, uint32_t node, uint32_t probe, std::optional<uint32_t> object) const;
+  void Fire(plan::Step step, uint32_t number, uint32_t node);
   void GiveUp(uint32_t number);
 
   RunContext* const run_;

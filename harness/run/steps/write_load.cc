@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/plan/placement.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::run {
@@ -14,7 +15,7 @@ uint32_t WriteLoad::ClientsOf(const plan::Load& load) {
   return load.clients() == 0 ? kClients : load.clients();
 }
 
-std::string WriteLoad::KeyOf(uint64_t number) { return absl::StrCat("load-", number); }
+std::string WriteLoad::KeyOf(uint64_t number) { return absl::StrCat(plan::kLoadKeyPrefix, number); }
 
 WriteLoad::WriteLoad(const Options& options, Send send, std::function<void()> on_end)
     : options_(options), send_(std::move(send)), on_end_(std::move(on_end)), left_(options.load.writes()) {}
