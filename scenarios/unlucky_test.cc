@@ -60,6 +60,15 @@ TEST(UnluckyPlaces, AFaultOfTheDiskStrikesInsideOfThePhaseAtEachHit) {
   EXPECT_EQ(run("at_once: true").counters().disk_operations_struck(), 1U);
 }
 
+TEST(UnluckyPlaces, AFaultOfTheDiskWalksThroughThePhaseUntilItIsPastItsEnd) {
+  const run::Result result = RunSteps(
+      std::string("steps { when { probe: 'tablet.split.child_begun' target { node: 2 } at_once: true times: 100 "
+                  "changes_later: 1 } fault { disk { operation: LINK heal_after_us: 1000 } } }") +
+      kSplitStep);
+  EXPECT_GE(result.counters().disk_operations_struck(), 1U);
+  EXPECT_LT(result.counters().disk_operations_struck(), 5U);
+}
+
 TEST(UnluckyPlaces, EachCrashComesLaterInThePhase) {
   const run::Result result =
       RunSteps(std::string("steps { when { probe: 'tablet.split.child_begun' target { node: 2 } changes_later: 2 "

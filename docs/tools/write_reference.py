@@ -30,7 +30,7 @@ PROFILES = {
     "history": "Point-in-time restores while leaders move and clocks disagree.",
     "schedules": "Snapshot schedules are created, changed, deleted and restored from, under every kind of fault. "
                  "Intervals are checked only in plans without faults, and no promise about time with wrong clocks.",
-    "splits": "Tablets split by command and by size, under every kind of fault. A refused split is not checked.",
+    "splits": "Tablets split by command and by size, under every kind of fault.",
     "rare": "Schedules, splits and the situations in `harness/plan/generate/rare_draft.h`, often with a single master.",
 }
 

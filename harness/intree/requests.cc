@@ -87,6 +87,8 @@ RefusalReason RefusalReasonOf(const sut::proto::Reply& reply) {
       return RefusalReason::kRestorationRunning;
     case sut::proto::OUTSIDE_HISTORY:
       return RefusalReason::kOutsideHistory;
+    case sut::proto::BAD_REQUEST:
+      return RefusalReason::kInvalid;
     default:
       return RefusalReason::kOther;
   }

@@ -227,7 +227,9 @@ absl::Status StepChecker::Check(const Step& step) {
   if (step.has_when()) {
     const When& when = step.when();
     if (absl::Status status = CheckWhen(when); !status.ok()) return status;
-    if (when.changes_later() > 0 && !step.fault().has_crash()) return Refuse("changes_later is only for crashes");
+    if (when.changes_later() > 0 && !step.fault().has_crash() && !when.at_once()) {
+      return Refuse("changes_later is only for crashes, and for faults of disks with at_once");
+    }
     if (when.times() > 1 && !step.has_fault()) return Refuse("times is only for faults");
     if (when.at_once() && !step.fault().has_disk()) return Refuse("at_once is only for faults of disks");
     if (when.has_of() && step.fault().has_crash()) return Refuse("a crash strikes at the hit of any tablet");

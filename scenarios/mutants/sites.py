@@ -4,8 +4,8 @@
 usage: sites.py ROOT OUT FILE...
 
 The copies keep their paths below ROOT and their line numbers. OUT/sites.json lists the sites in the order of their
-numbers. A change negates a condition, ignores a status that is not ok, or leaves out a call. Planted bugs, probes and
-assertions are not changed.
+numbers. A change negates a condition, ignores a status that is not ok, or leaves out a call. Probes, assertions and the
+branches of planted bugs are not changed.
 """
 
 import dataclasses

@@ -31,6 +31,7 @@ enum class RefusalReason : uint8_t {
   kNotShown,   // A replica did not show its directory of the import in time.
   kHasSchedule,
   kTabletsChange,  // Tablets are being split, or their replicas are being changed.
+  kInvalid,        // The request makes no sense, whatever else goes on.
 };
 
 // A restore by a schedule names this instead of a snapshot, since the system chooses one.

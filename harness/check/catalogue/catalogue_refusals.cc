@@ -135,6 +135,8 @@ std::optional<std::string> UntrueRefusal(const CatalogueOperation& op, const Cat
       return Unless(options.tablets_change, "no tablet was split or moved");
     case RefusalReason::kNone:
       return std::nullopt;
+    case RefusalReason::kInvalid:
+      return Unless(op.kind == CatalogueKind::kImport && !op.fits, "nothing is wrong with the request");
     case RefusalReason::kOther:  // names nothing that could be held against the history
       return Unless(op.kind != CatalogueKind::kImport || !op.fits,
                     "what was to be imported is sound, and fits the table");

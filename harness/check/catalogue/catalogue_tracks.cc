@@ -38,6 +38,8 @@ const char* RefusalName(RefusalReason reason) {
       return "a schedule needs it";
     case RefusalReason::kTabletsChange:
       return "tablets are being split or moved";
+    case RefusalReason::kInvalid:
+      return "the request is not valid";
     case RefusalReason::kOther:
       return "another reason";
   }

@@ -171,6 +171,7 @@ class ScheduleCheck {
       return MayBeDropped(tracks_.tables, op.tables, op);
     if (op.refusal == RefusalReason::kAlreadyExists) return HasRival(op, &ScheduleLife::MayExistDuring);
     const ScheduleLife& life = lives_.at(op.schedule);
+    if (op.refusal == RefusalReason::kInvalid) return op.kind == Asked::Kind::kChangeSchedule && MayNotFit(op, life);
     if (!life.ExistsThroughout(op)) return true;
     switch (op.refusal) {
       case RefusalReason::kNotFound:
@@ -184,6 +185,13 @@ class ScheduleCheck {
       default:
         return true;  // The request has reached nobody, or the judge of the catalogue knows the reason.
     }
+  }
+
+  // Returns whether the change may make the retention shorter than the interval.
+  static bool MayNotFit(const Asked& op, const ScheduleLife& life) {
+    const auto in_force = [&](int64_t Asked::*value) { return life.InForce(value, op.invoke_us, op.complete_us); };
+    return (op.retention_us != 0 ? op.retention_us : in_force(&Asked::retention_us).first) <
+           (op.interval_us != 0 ? op.interval_us : in_force(&Asked::interval_us).second);
   }
 
   // A restore begins with a snapshot. That may fail, or expire while the client can't ask again.

@@ -124,6 +124,15 @@ TEST_F(ScheduleJudgeTest, AChangeLeavesTheFieldThatItDoesNotName) {
   EXPECT_FALSE(MayRefuse(40, 8));
 }
 
+TEST_F(ScheduleJudgeTest, OnlyAChangeThatDoesNotFitIsInvalid) {
+  Add(Op::Kind::kChangeSchedule, 4, 1, RefusalReason::kInvalid).interval_us = 21 * kSecond;
+  EXPECT_EQ(Verdict(), "");
+  Add(Op::Kind::kChangeSchedule, 4, 1, RefusalReason::kInvalid).interval_us = 20 * kSecond;
+  EXPECT_THAT(Verdict(), testing::HasSubstr("not true"));
+  Add(Op::Kind::kRestore, 4, 1, RefusalReason::kInvalid);
+  EXPECT_THAT(Verdict(), testing::HasSubstr("refuses to restore"));
+}
+
 TEST_F(ScheduleJudgeTest, TheNextSnapshotBeginsAfterTheIntervalThatIsInForce) {
   const auto is_late = [this] { return !CheckIntervals(history_, kSecond).empty(); };
   List(5, {kFirst});

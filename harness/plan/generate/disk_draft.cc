@@ -241,8 +241,11 @@ bool DiskDraft::UnreadableTables(uint64_t at_us, const fault::Target& target, ui
   return true;
 }
 
-void DiskDraft::DrawNextError(fault::Disk* disk) {
-  if (draft_->Chance(500)) {
+void DiskDraft::DrawNextError(fault::Disk* disk, When* when) {
+  const bool is_any = draft_->Chance(450);
+  if (when->times() > 1 && draft_->Chance(800))
+    when->set_changes_later(static_cast<uint32_t>(is_any ? draft_->Between(1, 7) : 1));
+  if (is_any) {
     disk->set_nth(static_cast<uint32_t>(draft_->Between(1, draft_->Chance(600) ? 8 : 60)));
   } else {
     // These are weighted by how much the nodes do them.

@@ -37,8 +37,9 @@ class DiskDraft {
   bool DiskErrorWhen(uint64_t at_us, ProbeNames probes);
 
   // --- These are for steps that wait for a probe, and are in force at once.
-  // Lets one of the next operations fail, or the next ones of one kind.
-  void DrawNextError(fault::Disk* disk);
+  // Lets one of the next operations fail, or the next ones of one kind. If the step strikes at several hits, the
+  // error mostly walks through the phase.
+  void DrawNextError(fault::Disk* disk, When* when);
   // Lets the next operation take long.
   void DrawNextDelay(fault::Disk* disk);
 

@@ -19,6 +19,11 @@ bool Involves(const Pair& pair, std::string_view request) {
   return pair.disturbance.starts_with(request) || RequestOf(pair.phase->activity).starts_with(request);
 }
 
+// Returns whether the name stands for many faults, since it can strike at any operation of the disk.
+bool StrikesInside(const std::string& name) {
+  return name == "power-loss" || name == "process-death" || name == "disk";
+}
+
 bool CanDisturb(const std::string& name, Draft* draft) {
   return IsRequestName(name) ? CanRequest(name, draft) : draft->faults().CanStrike(name);
 }
@@ -26,9 +31,7 @@ bool CanDisturb(const std::string& name, Draft* draft) {
 // Returns the weight of a pair in a plan that can have it.
 uint64_t PriorOf(const Pair& pair) {
   uint64_t weight = 2;
-  // Each of these names stands for many faults, since they can strike at any operation of the disk.
-  if (pair.disturbance == "power-loss" || pair.disturbance == "process-death" || pair.disturbance == "disk")
-    weight *= 6;
+  if (StrikesInside(pair.disturbance)) weight *= 8;
   // Few plans can have these, so those plans have to make up for the others.
   if (Involves(pair, "split")) weight *= 8;
   if (Involves(pair, "schedule") || Involves(pair, "membership")) weight *= 3;
@@ -106,6 +109,8 @@ void AddDisturbance(const Pair& pair, Scene* scene) {
   Draft* const draft = scene->draft();
   When when = WhenOf(*pair.phase, draft);
   if (!IsRequestName(pair.disturbance)) {
+    if (StrikesInside(pair.disturbance) && draft->Chance(400))
+      when.set_times(static_cast<uint32_t>(draft->Between(2, 8)));
     draft->faults().StrikeWhen(scene->at_us(), pair.disturbance, when);
     return;
   }
@@ -120,12 +125,15 @@ void AddDisturbance(const Pair& pair, Scene* scene) {
 }
 
 // Much of what an encounter can break shows only when a node starts again, or when an older state is brought back.
-void AddAftermath(Scene* scene) {
+void AddAftermath(bool has_disk_error, Scene* scene) {
   Draft* const draft = scene->draft();
   const uint64_t at_us = scene->at_us() + draft->BetweenMs(300, 2500);
-  draft->Inspect(at_us);
-  if (draft->Chance(300) && !(draft->Chance(400) && draft->faults().CrashAll(at_us, {Ms(50), Ms(800)}))) {
-    draft->faults().Crash(at_us, scene->AnyReplica(), kNodeBackUs);
+  if (draft->Chance(400)) draft->Inspect(at_us);
+  // Whoever goes on after a failed sync has promised what a loss of power takes, and any replica may be that one.
+  if (draft->Chance(has_disk_error ? 500 : 250)) {
+    const bool strikes_all =
+        draft->Chance(has_disk_error ? 800 : 400) && draft->faults().CrashAll(at_us, {Ms(50), Ms(800)});
+    if (!strikes_all) draft->faults().Crash(at_us, scene->AnyReplica(), kNodeBackUs);
   }
   if (draft->schedules().first() != nullptr && draft->Chance(500)) {
     draft->schedules().RestoreTo(at_us, scene->at_us() - Ms(400) + draft->BetweenMs(0, 600));
@@ -151,7 +159,7 @@ void AddEncounter(PairChoice* choice, Draft* draft) {
   if (activity != Activity::kInstall && CanBegin(Activity::kInstall, draft) && draft->Chance(150)) {
     LeaveFollowerBehind(scene.at_us() - draft->BetweenMs(0, 1500), draft->BetweenMs(1600, 4000), &scene);
   }
-  AddAftermath(&scene);
+  AddAftermath(std::ranges::count(pairs, "disk", &Pair::disturbance) > 0, &scene);
 }
 
 }  // namespace

@@ -287,7 +287,7 @@ void FaultDraft::AddCrashAtProbe(uint64_t at_us, fault::Crash::Kind kind, When* 
   fault->mutable_crash()->set_kind(kind);
   fault->mutable_crash()->set_restart_after_us(restart_after_us);
   if (draft_->Chance(repeats ? 850 : 550)) {
-    when->set_changes_later(static_cast<uint32_t>(draft_->Between(1, repeats ? 4 : draft_->Chance(600) ? 10 : 40)));
+    when->set_changes_later(static_cast<uint32_t>(draft_->Between(1, repeats ? 5 : draft_->Chance(600) ? 10 : 40)));
   }
 }
 
@@ -297,7 +297,7 @@ void FaultDraft::StrikeWhen(uint64_t at_us, const std::string& effect, const Whe
     AddCrashAtProbe(at_us, effect == "power-loss" ? fault::Crash::POWER_LOSS : fault::Crash::PROCESS_DEATH, &own);
   } else if (effect == "disk" || effect == kSlowDisk) {
     fault::Disk* const disk = draft_->AddFault(at_us)->mutable_disk();
-    effect == kSlowDisk ? draft_->disks().DrawNextDelay(disk) : draft_->disks().DrawNextError(disk);
+    effect == kSlowDisk ? draft_->disks().DrawNextDelay(disk) : draft_->disks().DrawNextError(disk, &own);
     own.set_at_once(true);
   } else if (effect == "rot" || effect == "disk-loss") {
     // Only some nodes may suffer these, so the step waits for a hit on the one that was chosen.

@@ -37,8 +37,8 @@ uint64_t Left(uint64_t budget, uint64_t used) { return budget - std::min(budget,
 void LeaveRoomFor(uint64_t encounters, Budget* budget, Draft* draft) {
   const auto share = [&](uint64_t tenths) { return (encounters * tenths + draft->Between(0, 9)) / 10; };
   budget->faults = Left(budget->faults, share(13));
-  budget->snapshots = std::max<uint64_t>(1, Left(budget->snapshots, share(4)));
-  budget->restores = Left(budget->restores, share(3));
+  budget->snapshots = std::max<uint64_t>(1, Left(budget->snapshots, share(5)));
+  budget->restores = Left(budget->restores, share(4));
 }
 
 bool Fits(Theme theme, const Budget& budget, const Draft& draft) {

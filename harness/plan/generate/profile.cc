@@ -324,6 +324,8 @@ Profile UnderAllFaults(std::string name) {
   profile.name = std::move(name);
   profile.schedule_permille = profile.split_permille = profile.rare_permille = 0;
   profile.client_operations = {60, 110};
+  // An encounter has one tablet, and each further one costs time.
+  profile.tables = {{500, 1}, {480, 2}, {20, 3}};
   profile.faults = {2, 8};
   profile.duration_us = {12'000'000, 20'000'000};
   profile.floors = {"creating/process-death", "restoring/process-death", "restoring/power-loss"};
@@ -346,14 +348,14 @@ Profile SplitsProfile() {
   Profile profile = UnderAllFaults("splits");
   profile.split_permille = 1000;
   profile.schedule_permille = 300;
-  profile.tables = {{600, 1}, {400, 2}};
+  profile.tables = {{700, 1}, {300, 2}};
   Weigh(&profile, {{Theme::kImportedSnapshot, 50}, {Theme::kReplaceReplica, 30}, {Theme::kLaggingFollower, 30}});
   return profile;
 }
 
 Profile RareProfile() {
   Profile profile = UnderAllFaults("rare");
-  profile.rare_permille = 600;
+  profile.rare_permille = 850;
   profile.schedule_permille = profile.split_permille = 400;
   profile.shapes = {{600, 3, 3}, {300, 3, 3, 1}, {50, 5, 3, 1}, {50, 1, 1}};
   return profile;

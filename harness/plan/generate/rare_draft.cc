@@ -101,15 +101,6 @@ void GapInHistory(uint64_t at_us, Draft* draft) {
   draft->clients().Observe(last.at_us + Ms(1500), last);
 }
 
-// Every request of the plan, also to the catalogue, stands in its log several times.
-void HastyClients(uint64_t at_us, Draft* draft) {
-  draft->options()->set_attempt_timeout_us(draft->BetweenMs(10, 15));
-  draft->world()->set_sync_us(draft->BetweenMs(15, 40));
-  const CreatedSnapshot snapshot = draft->snapshots().Create(at_us);
-  draft->snapshots().Restore(at_us + Ms(2000), snapshot.number);
-  draft->snapshots().Drop(at_us + draft->BetweenMs(2000, 4000), snapshot.number);
-}
-
 void TwoImports(uint64_t at_us, Draft* draft) {
   if (draft->counts().group_changes > 0) return ManyRestores(at_us, draft);
   const CreatedSnapshot snapshot = draft->snapshots().Create(at_us);
@@ -157,8 +148,7 @@ void BrokenInstalls(uint64_t at_us, Draft* draft) {
 }  // namespace
 
 void AddRareSituation(Draft* draft) {
-  constexpr std::array kSituations = {ManyRestores, DeletedRun, RottenLog,     GapInHistory,
-                                      HastyClients, TwoImports, BrokenInstalls};
+  constexpr std::array kSituations = {ManyRestores, DeletedRun, RottenLog, GapInHistory, TwoImports, BrokenInstalls};
   const uint64_t at_us = draft->Between(0, draft->duration_us() / 2);
   kSituations[draft->random()->NextBelow(kSituations.size())](at_us, draft);
 }

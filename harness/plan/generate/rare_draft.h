@@ -1,7 +1,6 @@
 // Situations that are too long or too special for the budget of a theme: ten and more restores of one tablet, long runs
 // of deleted rows, a log that rots while it alone holds the rows, failed snapshots between two that keep history,
-// clients that ask again before any answer can come, one export in two tables, and crashes between the writes of an
-// install.
+// one export in two tables, and crashes between the writes of an install.
 
 #ifndef HARNESS_PLAN_GENERATE_RARE_DRAFT_H_
 #define HARNESS_PLAN_GENERATE_RARE_DRAFT_H_

@@ -1,10 +1,12 @@
 #include "harness/run/steps/maintenance_steps.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "harness/cluster/maintenance.h"
 #include "harness/cluster/splits.h"
+#include "harness/plan/placement.h"
 #include "harness/plan/step_text.h"
 
 namespace holdfast::run {
@@ -40,6 +42,14 @@ void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t st
   run->cluster->maintenance()->Maintain(*node, object, flushes ? Kind::kFlush : Kind::kCompact);
 }
 
+bool MayRefuseSplit(const plan::Plan& plan, uint32_t objects, check::RefusalReason reason) {
+  if (reason != check::RefusalReason::kTabletsChange) return reason != check::RefusalReason::kInvalid;
+  const bool came_from_split = objects < plan::ObjectsPerFirstTablet(plan.shape());
+  return came_from_split || std::ranges::any_of(plan.steps(), [](const plan::Step& step) {
+           return step.has_membership() || step.fault().has_disk_loss() || step.table().has_import_snapshot();
+         });
+}
+
 void SplitTablet(RunContext* run, const plan::Step& step, uint32_t number) {
   Splits* const splits = run->cluster->splits();
   if (!run->notes.Has(splits, "splits")) return;
@@ -47,11 +57,18 @@ void SplitTablet(RunContext* run, const plan::Step& step, uint32_t number) {
                                    .session = step.split().client(),
                                    .deadline_us = run->cluster->NowUs() + kPatientUs,
                                    .identity = step.salt()};
-  if (splits->ObjectsWith(split.object).count == 1) return run->notes.Idle(number, "the tablet was split already");
+  const uint32_t objects = splits->ObjectsWith(split.object).count;
+  if (objects == 1) return run->notes.Idle(number, "the tablet was split already");
   const uint64_t open = Track(run, {plan::StepText(step, run->words), number, split.session});
-  splits->SplitTablet(split, [run, open, number](const CatalogueResult& result) {
+  splits->SplitTablet(split, [run, open, number, objects](const CatalogueResult& result) {
     const std::string outcome = OutcomeText(result.outcome, result.message);
     if (result.outcome == history::Outcome::kFail) run->notes.Idle(number, outcome);
+    if (result.outcome == history::Outcome::kFail && !MayRefuseSplit(run->plan, objects, result.refusal)) {
+      Report(run, {"catalogue.untrue-refusal",
+                   {},
+                   {absl::StrCat(run->open.at(open).text, ": ", outcome),
+                    "nothing in the plan can stand in the way of this split"}});
+    }
     EndInTimeline(run, run->open.at(open), outcome, absl::StrCat("  step ", number, " ended: ", outcome));
     run->open.erase(open);
   });

@@ -12,6 +12,8 @@ namespace holdfast::run {
 
 void MoveLeader(RunContext* run, const plan::LeaderMove& move, uint32_t step);
 void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t step);
+// Returns whether the plan lets this reason be true for the split of a tablet that holds so many objects.
+bool MayRefuseSplit(const plan::Plan& plan, uint32_t objects, check::RefusalReason reason);
 void SplitTablet(RunContext* run, const plan::Step& step, uint32_t number);
 
 }  // namespace holdfast::run

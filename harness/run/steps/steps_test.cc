@@ -141,6 +141,17 @@ TEST(LoadStepsTest, ALoadIsOverWhenAllItsRowsAreWritten) {
   EXPECT_EQ(clients.rows_written(), 30u);
 }
 
+TEST(SplitStepTest, ASplitIsRefusedOnlyIfSomethingCanStandInItsWay) {
+  plan::Plan plan;
+  plan.mutable_shape()->set_tablets_per_table(4);
+  plan.mutable_shape()->set_tablets_at_start(1);
+  EXPECT_FALSE(MayRefuseSplit(plan, 4, check::RefusalReason::kTabletsChange));
+  EXPECT_TRUE(MayRefuseSplit(plan, 2, check::RefusalReason::kTabletsChange));
+  plan.add_steps()->mutable_membership();
+  EXPECT_TRUE(MayRefuseSplit(plan, 4, check::RefusalReason::kTabletsChange));
+  EXPECT_FALSE(MayRefuseSplit(plan, 2, check::RefusalReason::kInvalid));
+}
+
 TEST(TriggersTest, AStepIsCarriedOutAtItsProbeOrGivenUp) {
   const std::string step = "steps { when { probe: 'tablet.restore.begun' nth: 2 } inspect { } }\n";
   BareRun run(TestSystem(), step + step);

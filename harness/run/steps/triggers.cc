@@ -48,14 +48,19 @@ void Triggers::OnProbe(uint32_t node, uint32_t probe, std::optional<uint32_t> ob
   if (run_->is_healing) return;
   for (auto it = armed_.begin(); it != armed_.end();) {
     auto& [number, trigger] = *it;
-    if (IsFor(trigger, node, probe, object) && ++trigger.hits >= trigger.nth) Fire(trigger.step, number, node);
+    if (IsFor(trigger, node, probe, object) && ++trigger.hits >= trigger.nth) Fire(trigger, number, node);
     const bool is_done = trigger.hits >= trigger.nth + std::max(1U, trigger.step.when().times()) - 1;
     it = is_done ? armed_.erase(it) : std::next(it);
   }
 }
 
-void Triggers::Fire(plan::Step step, uint32_t number, uint32_t node) {
+void Triggers::Fire(const Trigger& trigger, uint32_t number, uint32_t node) {
+  plan::Step step = trigger.step;
   const bool at_once = step.when().at_once();
+  if (at_once) {
+    fault::Disk* const disk = step.mutable_fault()->mutable_disk();
+    disk->set_nth(std::max(1U, disk->nth()) + (trigger.hits - trigger.nth) * step.when().changes_later());
+  }
   step.clear_when();
   fault::Target target;
   target.set_node(node);

@@ -44,7 +44,7 @@ class Triggers {
 
   // Returns whether the hit is one of those that the trigger counts.
   bool IsFor(const Trigger& trigger, uint32_t node, uint32_t probe, std::optional<uint32_t> object) const;
-  void Fire(plan::Step step, uint32_t number, uint32_t node);
+  void Fire(const Trigger& trigger, uint32_t number, uint32_t node);
   void GiveUp(uint32_t number);
 
   RunContext* const run_;
