@@ -141,6 +141,10 @@ std::vector<std::string> SimGroups::WhyNotQuiet() const {
 
 bool SimGroups::IsGone(uint32_t object) const {
   if (object == check::kMasterObject || !dropped_tables_.contains(ids_.TableOfObject(object))) return false;
+  // Its replicas may have moved to any node.
+  for (uint32_t node = 1; node <= nodes_.size(); ++node) {
+    if (!nodes_[node - 1]->disk_damaged() && ReplicaAt(node, object) != nullptr) return false;
+  }
   return std::ranges::all_of(FirstNodesOf(object), [&](uint32_t node) {
     return nodes_[node - 1]->disk_damaged() ||
            (nodes_[node - 1]->node() != nullptr && ReplicaAt(node, object) == nullptr);
