@@ -196,7 +196,10 @@ void Coordinator::MakeCall(const Action& action, Progress* progress) {
   progress->asked = Destination(action, *progress);
   const Call call{.action = action, .attempt = progress->attempts, .term = term_, .node = progress->asked};
   const LogicalIdentity identity{Mix({ActionIdentity(action), term_.value, progress->attempts})};
-  needs_.sender->Send(call.node, RequestFor(needs_.catalogue->state(), action, options_.bugs), identity,
+  proto::Request request = RequestFor(needs_.catalogue->state(), action, options_.bugs);
+  if (request.has_create_replica())
+    request.mutable_create_replica()->set_life(lives_.try_emplace(call.node, 1).first->second);
+  needs_.sender->Send(call.node, std::move(request), identity,
                       [this, call](const proto::Reply& reply) { OnReply(call, reply); });
   needs_.probes->Hit(Probe::kReconcileCalled, kMasterTablet);
 }
@@ -249,6 +252,10 @@ void Coordinator::OnReply(const Call& call, const proto::Reply& reply) {
 
 void Coordinator::OnRefusal(const Call& call, const proto::Reply& reply, Progress* progress) {
   progress->in_flight = false;
+  if (reply.life() != 0) {
+    lives_[call.node] = reply.life();
+    if (!std::exchange(progress->redirected, true)) return MakeCall(call.action, progress);
+  }
   switch (reply.code()) {
     case proto::NOT_LEADER:
       if (FollowHint(call, reply, progress)) return;

@@ -113,6 +113,7 @@ class Coordinator {
   std::set<SnapshotId> forgotten_;  // planted bug 41: what an earlier leader had begun
   std::map<SnapshotId, int64_t> fail_at_us_;  // when a snapshot that is CREATING is to be given up
   std::map<TabletId, NodeId> leaders_;        // as far as replies told
+  std::map<NodeId, uint64_t> lives_;          // as far as refusals told; see CreateReplica
   Term term_;                                 // of the leadership that all of the above is of
   std::optional<uint64_t> seen_version_;      // of the catalogue that pending_ was computed from
   std::optional<int64_t> armed_for_us_;       // when the next pass is to run

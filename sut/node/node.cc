@@ -306,6 +306,13 @@ std::optional<proto::Reply> Node::MayNotCreate(const proto::CreateReplica& reque
   }
   const TabletId tablet = *IdFromBytes<TabletId>(request.tablet().id());
   if (creating_.contains(tablet)) return Refuse(proto::UNAVAILABLE, "a replica of the tablet is being created");
+  // A child needs its parent, which a lost disk takes along.
+  const bool may_have_lost_it = request.parent().empty() && std::ranges::count(spec_.master_members, spec_.id) == 0;
+  if (may_have_lost_it && request.life() != 0 && request.life() != life_) {
+    proto::Reply refusal = Refuse(proto::UNAVAILABLE, "the request is for another life of this node");
+    refusal.set_life(life_);
+    return refusal;
+  }
   const auto removed = removals_.find(tablet);
   if (removed == removals_.end()) return std::nullopt;
   const bool is_later = request.joins() && ReplicaId{request.replica()} > removed->second.replica;
