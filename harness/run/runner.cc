@@ -85,6 +85,7 @@ Runner::Runner(const plan::Plan& plan, const plan::Capabilities& system, RunnerO
           &workloads_),
       schedules_(&run_, &snapshots_),
       tables_(&run_),
+      splits_(&run_),
       membership_(&run_),
       faults_(&run_, [this](const fault::DiskLoss& loss, uint32_t step) { return membership_.LoseDisk(loss, step); }),
       triggers_(&run_, [this](const plan::Step& step, uint32_t number) { Disturb(step, number); }),
@@ -205,6 +206,7 @@ void Runner::Heal() {
   const bool serves = has_ended && recovery_.WaitUntilServed(deadline_us);
   workloads_.End();
   recovery_.Judge(serves && schedules_.End(deadline_us) && recovery_.WaitForAll(deadline_us));
+  splits_.WaitForAll(deadline_us);
   recovery_.WaitForAgreement(deadline_us);
   if (!IsStopped(run_)) Inspect(&run_, "after heal");
   workloads_.Judge();
@@ -251,7 +253,7 @@ void Runner::CarryOut(const plan::Step& step, uint32_t number) {
     case plan::Step::kSchedule:
       return schedules_.Execute(step, number);
     case plan::Step::kSplit:
-      return SplitTablet(&run_, step, number);
+      return splits_.Execute(step, number);
     case plan::Step::kFault:
       return faults_.Strike(step, number);
     case plan::Step::kMove:

@@ -34,6 +34,7 @@
 #include "harness/run/steps/old_read_steps.h"
 #include "harness/run/steps/schedule_steps.h"
 #include "harness/run/steps/snapshot_steps.h"
+#include "harness/run/steps/split_steps.h"
 #include "harness/run/steps/table_scan_steps.h"
 #include "harness/run/steps/table_steps.h"
 #include "harness/run/steps/triggers.h"
@@ -112,6 +113,7 @@ class Runner : public ClusterObserver {
   SnapshotSteps snapshots_;
   ScheduleSteps schedules_;
   TableSteps tables_;
+  SplitSteps splits_;
   MembershipSteps membership_;
   FaultInjector faults_;
   Triggers triggers_;

@@ -615,6 +615,10 @@ constexpr Code kCodes[] = {
      .meaning = "The drop of a table stays unfinished beyond the time to recover.",
      .invariant = "I5",
      .symptom = symptom::kNoRest},
+    {.name = "liveness.split-unfinished",
+     .sentence = "the split of {object} was accepted, and does not happen",
+     .meaning = "A tablet is not split within the time to recover, although the request succeeded.",
+     .invariant = "I5"},
     {.name = "liveness.dropped-table-kept",
      .sentence = "dropped table {table} is still kept, though no snapshot of it is left, {bound_us} us after heal[: "
                  "{obstacle}]",

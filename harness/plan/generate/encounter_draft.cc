@@ -124,6 +124,15 @@ void AddDisturbance(const Pair& pair, Scene* scene) {
     draft->faults().StrikeWhen(scene->at_us(), kSlowDisk, when);
 }
 
+// The master has accepted an activity long before the first probe of its tablet, if that tablet is away for a moment.
+// Then it has both requests to work on at once.
+void AddRival(const Pair& pair, Scene* scene) {
+  Draft* const draft = scene->draft();
+  if (!IsRequestName(pair.disturbance) || !CanRequest(pair.disturbance, draft)) return;
+  draft->faults().TakeAway(scene->at_us() - Ms(1), draft->Leader(scene->tablet()), {Ms(100), Ms(1500)});
+  AddRequest(pair.disturbance, scene);
+}
+
 // Much of what an encounter can break shows only when a node starts again, or when an older state is brought back.
 void AddAftermath(bool has_disk_error, Scene* scene) {
   Draft* const draft = scene->draft();
@@ -147,9 +156,15 @@ void AddEncounter(PairChoice* choice, Draft* draft) {
   std::vector<const Pair*> pairs = {choice->Draw(std::nullopt)};
   const Activity activity = pairs.front()->phase->activity;
   while (pairs.size() < 3 && draft->Chance(500)) pairs.push_back(choice->Draw(activity));
+  const bool has_rival = !RequestOf(activity).empty() && draft->Chance(400);
+  if (has_rival) pairs.push_back(choice->Draw(activity));
   Scene scene = SceneOf(pairs, draft);
   scene.Work(scene.at_us() - Ms(400), Ms(400), draft->Between(3, 6), /*writes_only=*/true);
   Begin(activity, &scene);
+  if (has_rival) {
+    AddRival(*pairs.back(), &scene);
+    pairs.pop_back();
+  }
   for (const Pair* pair : pairs) {
     // What was added since the pair was drawn may exclude it.
     if (CanDisturb(pair->disturbance, draft)) AddDisturbance(*pair, &scene);

@@ -1,4 +1,4 @@
-// Steps that ask the cluster for work which changes no rows: moves of leaders, flushes, compactions and splits.
+// Steps that ask the cluster for work which changes no rows: moves of leaders, flushes and compactions.
 
 #ifndef HARNESS_RUN_STEPS_MAINTENANCE_STEPS_H_
 #define HARNESS_RUN_STEPS_MAINTENANCE_STEPS_H_
@@ -12,9 +12,6 @@ namespace holdfast::run {
 
 void MoveLeader(RunContext* run, const plan::LeaderMove& move, uint32_t step);
 void Maintain(RunContext* run, const plan::Maintenance& maintenance, uint32_t step);
-// Returns whether the plan lets this reason be true for the split of a tablet that holds so many objects.
-bool MayRefuseSplit(const plan::Plan& plan, uint32_t objects, check::RefusalReason reason);
-void SplitTablet(RunContext* run, const plan::Step& step, uint32_t number);
 
 }  // namespace holdfast::run
 

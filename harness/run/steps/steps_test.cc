@@ -17,10 +17,10 @@
 #include "harness/run/steps/import_steps.h"
 #include "harness/run/steps/lease_steps.h"
 #include "harness/run/steps/load_steps.h"
-#include "harness/run/steps/maintenance_steps.h"
 #include "harness/run/steps/membership_steps.h"
 #include "harness/run/steps/old_read_steps.h"
 #include "harness/run/steps/snapshot_steps.h"
+#include "harness/run/steps/split_steps.h"
 #include "harness/run/steps/table_scan_steps.h"
 #include "harness/run/steps/table_steps.h"
 #include "harness/run/steps/triggers.h"
@@ -145,11 +145,26 @@ TEST(SplitStepTest, ASplitIsRefusedOnlyIfSomethingCanStandInItsWay) {
   plan::Plan plan;
   plan.mutable_shape()->set_tablets_per_table(4);
   plan.mutable_shape()->set_tablets_at_start(1);
-  EXPECT_FALSE(MayRefuseSplit(plan, 4, check::RefusalReason::kTabletsChange));
-  EXPECT_TRUE(MayRefuseSplit(plan, 2, check::RefusalReason::kTabletsChange));
+  EXPECT_FALSE(MayRefuseSplit(plan, 0, 4, check::RefusalReason::kTabletsChange));
+  EXPECT_TRUE(MayRefuseSplit(plan, 0, 2, check::RefusalReason::kTabletsChange));
   plan.add_steps()->mutable_membership();
-  EXPECT_TRUE(MayRefuseSplit(plan, 4, check::RefusalReason::kTabletsChange));
-  EXPECT_FALSE(MayRefuseSplit(plan, 2, check::RefusalReason::kInvalid));
+  EXPECT_TRUE(MayRefuseSplit(plan, 0, 4, check::RefusalReason::kTabletsChange));
+  EXPECT_FALSE(MayRefuseSplit(plan, 0, 2, check::RefusalReason::kInvalid));
+  EXPECT_FALSE(MayRefuseSplit(plan, 0, 4, check::RefusalReason::kNotFound));
+  plan.add_steps()->mutable_table()->mutable_drop();
+  EXPECT_TRUE(MayRefuseSplit(plan, 0, 4, check::RefusalReason::kNotFound));
+}
+
+TEST(SplitStepTest, ASplitThatWasAcceptedHasToHappen) {
+  BareRun run(TestSystem(), "");
+  SplitSteps splits(run.context());
+  splits.OnAccepted({.object = 0, .objects = 2, .text = "done"});
+  splits.WaitForAll(run.context()->cluster->NowUs());
+  EXPECT_THAT(run.context()->violations, SizeIs(0));
+  splits.OnAccepted({.object = 0, .objects = 1, .text = "not done"});
+  splits.WaitForAll(run.context()->cluster->NowUs() + 1'000);
+  ASSERT_THAT(run.context()->violations, SizeIs(1));
+  EXPECT_THAT(run.context()->violations[0].summary, HasSubstr("does not happen"));
 }
 
 TEST(TriggersTest, AStepIsCarriedOutAtItsProbeOrGivenUp) {
