@@ -32,7 +32,9 @@ class CodesTest(unittest.TestCase):
         checkers = "|".join({code.split(".")[0] for code in listed()})
         used: set[str] = set()
         for source in [*ROOT.glob("harness/**/*.cc"), *ROOT.glob("harness/**/*.h")]:
-            if source.parent != TABLES and not source.stem.endswith("_test"):
+            # Plans name steps and messages in the form of codes, such as "schedule.create".
+            names_steps = source.is_relative_to(ROOT / "harness/plan") or source.stem == "message_kinds"
+            if source.parent != TABLES and not source.stem.endswith("_test") and not names_steps:
                 used.update(re.findall(rf'"((?:{checkers})\.[a-z-]+)"', source.read_text()))
         self.assertEqual({name for name in used if not name.endswith((".sh", ".log", ".json", ".asked"))}, listed())
 

@@ -51,7 +51,7 @@ constexpr char kSplitStep[] = " steps { gap_us: 100000 split { } }";
 TEST(UnluckyPlaces, AFaultOfTheDiskStrikesInsideOfThePhaseAtEachHit) {
   const auto run = [](const std::string& when) {
     return RunSteps("steps { when { probe: 'tablet.split.child_begun' target { node: 2 } " + when +
-                    " } fault { disk { operation: LINK heal_after_us: 1000 } } }" + kSplitStep);
+                    " } fault { disk { operation: LINK heal_after_us: 1 } } }" + kSplitStep);
   };
   const run::Result thrice = run("at_once: true times: 3");
   EXPECT_EQ(thrice.counters().disk_operations_struck(), 3U);

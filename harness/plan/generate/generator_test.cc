@@ -89,7 +89,7 @@ TEST(Generator, TheDefaultProfileHasTheMediansThatSpeedIsMeasuredAt) {
   EXPECT_NEAR(static_cast<double>(Median(count(IsClient))), 150, 5);
   EXPECT_EQ(Median(count(IsCreate)), 3u);
   EXPECT_EQ(Median(count(IsRestore)), 2u);
-  EXPECT_EQ(Median(count(IsFault)), 5u);
+  EXPECT_EQ(Median(count(IsFault)), 6u);
   const uint64_t duration_us = Median([](const Plan& plan) {
     uint64_t sum_us = 0;
     for (const Step& step : plan.steps()) sum_us += step.gap_us();

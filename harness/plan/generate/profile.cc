@@ -398,7 +398,7 @@ Profile DefaultProfile() {
   profile.extreme_permille = 170;
   profile.theme_weights.fill(10);
   profile.enough_weight = 12;
-  Weigh(&profile, {{Theme::kCycle, 8},
+  Weigh(&profile, {{Theme::kCycle, 5},
                    {Theme::kRetryAcrossRestore, 14},
                    {Theme::kDuplicatedCreate, 12},
                    {Theme::kLaggingFollower, 14},
@@ -410,15 +410,16 @@ Profile DefaultProfile() {
                    {Theme::kIsolatedMaster, 16},
                    {Theme::kRollingIsolation, 8},
                    {Theme::kDeposedLeaderLags, 8},
-                   {Theme::kOddNetwork, 4},
+                   {Theme::kOddNetwork, 6},
+                   {Theme::kMasterToAndFro, 24},
                    {Theme::kRestartLoop, 4},
                    {Theme::kRivals, 18},
                    {Theme::kReplaceReplica, 0},
                    {Theme::kReplaceDead, 0},
                    {Theme::kLostDisk, 0},
-                   {Theme::kDroppedTable, 8},
+                   {Theme::kDroppedTable, 13},
                    {Theme::kImportedSnapshot, 12},
-                   {Theme::kLongScans, 8},
+                   {Theme::kLongScans, 13},
                    {Theme::kGrowAndShrink, 0},
                    {Theme::kUnreadableRows, 0},
                    {Theme::kRottenFiles, 0},

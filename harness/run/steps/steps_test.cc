@@ -17,6 +17,7 @@
 #include "harness/run/steps/import_steps.h"
 #include "harness/run/steps/lease_steps.h"
 #include "harness/run/steps/load_steps.h"
+#include "harness/run/steps/maintenance_steps.h"
 #include "harness/run/steps/membership_steps.h"
 #include "harness/run/steps/old_read_steps.h"
 #include "harness/run/steps/snapshot_steps.h"
