@@ -60,8 +60,11 @@ void Epilogue::CompleteImports() {
     if (IsStopped(*run_) || !usable) continue;
     if (!parts_.imports->IsInPlace(snapshot)) {
       const int64_t deadline_us = NewDeadlineUs();
-      AskForRestore(snapshot, deadline_us);
+      const uint32_t restoration = AskForRestore(snapshot, deadline_us);
       WaitAndJudge(deadline_us);
+      // A placing that was cut short may have been complete, and then the restore runs.
+      const bool runs = run_->recorder.RefusalOf(restoration).empty();
+      if (runs) parts_.recovery->Judge(parts_.snapshots->WaitUntilEnded(deadline_us));
     }
     parts_.imports->PlaceSound(snapshot);
   }
