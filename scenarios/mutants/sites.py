@@ -96,6 +96,12 @@ def switched(source: str, sites: list[Site], first: int) -> str:
     return source
 
 
+def shown(source: str, site: Site) -> str:
+    """Returns the changed code in one line. A condition comes with the statement before it, which tells what has failed."""
+    begin = site.begin if site.kind == "drop" else source.rindex("if (", 0, site.begin) + len("if (")
+    return " ".join(source[begin:site.end].split()).removeprefix("const ").removeprefix("absl::Status ")
+
+
 def main(root: pathlib.Path, out: pathlib.Path, files: list[pathlib.Path]) -> None:
     listed: list[dict[str, object]] = []
     for file in files:
@@ -105,7 +111,7 @@ def main(root: pathlib.Path, out: pathlib.Path, files: list[pathlib.Path]) -> No
         (out / name).write_text(f'#include "scenarios/mutants/switches.h"\n#line 1 "{name}"\n' +
                                 switched(source, sites, len(listed)))
         listed += [{"file": str(name), "line": source.count("\n", 0, site.begin) + 1, "kind": site.kind,
-                    "code": " ".join(source[site.begin:site.end].split())} for site in sites]
+                    "code": shown(source, site)} for site in sites]
     (out / "sites.json").write_text(json.dumps(listed, indent=1))
 
 
