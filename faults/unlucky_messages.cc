@@ -74,7 +74,7 @@ class UnluckyMessages final : public FaultKind {
 
  private:
   using Unlucky = fault::UnluckyMessages;
-  // What is under way when all faults end must arrive long before the cluster has to be at rest.
+  // A message that is under way when all faults end must arrive long before the cluster has to be at rest.
   static constexpr uint64_t kLateUsMax = 10'000'000;
 };
 

@@ -166,7 +166,7 @@ void AddEncounter(PairChoice* choice, Draft* draft) {
     pairs.pop_back();
   }
   for (const Pair* pair : pairs) {
-    // What was added since the pair was drawn may exclude it.
+    // A step that was added since the pair was drawn may exclude it.
     if (CanDisturb(pair->disturbance, draft)) AddDisturbance(*pair, &scene);
   }
   scene.Work(scene.at_us(), Ms(40), draft->Between(1, 4));

@@ -15,7 +15,7 @@ namespace holdfast::plan {
 
 class Scene {
  public:
-  // What a scene needs is made within this time before it.
+  // The snapshots and exports of a scene are made within this time before it.
   static constexpr uint64_t kLeadUs = 2'600'000;
 
   // The draft outlives the scene. REQUIRES: at_us >= kLeadUs.
