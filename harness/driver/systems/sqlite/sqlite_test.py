@@ -13,8 +13,10 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parents[3] / "scenarios/backups"))
-from backups_test import problem_of  # noqa: E402
-from cases import STOP, Case, sh  # noqa: E402
+import verdicts  # noqa: E402
+from backups_test import check  # noqa: E402
+from cases import STOP, TORN, Case, after_changes, sh  # noqa: E402
+from verdicts import BACKUP, DISK, SANDBOX, Finding, plan  # noqa: E402
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 HEAD = """format_version: 1 seed: 1 clients: 1 skip_epilogue: true
@@ -75,17 +77,26 @@ SQLITE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000'"""
 REMOVE = STOP + '\nrm -f "$SQLITE_DATABASE"*'
 COPY_BACK = sh(REMOVE, 'cp "$HOLDFAST_BACKUP/db" "$SQLITE_DATABASE"')
 LOAD = sh('sqlite3 -bail "$SQLITE_DATABASE" <"$HOLDFAST_BACKUP/dump"')
+COPY_OUT = 'cp "$SQLITE_DATABASE" "$HOLDFAST_BACKUP/db"'
+CHECKPOINTS = after_changes('"$SQLITE_DATABASE"')
+# The second page of the file has the table accounts.
+COPY_ACCOUNTS = 'dd if="$SQLITE_DATABASE" of="$HOLDFAST_BACKUP/db" bs=4096 skip=1 seek=1 count=1 conv=notrunc'
 CASES = [
     Case("backup", "sqlite", sh(f'{SQLITE} ".backup $HOLDFAST_BACKUP/db"'), sh(f'{SQLITE} ".restore $HOLDFAST_BACKUP/db"')),
     Case("vacuum-into", "sqlite", sh(f"""{SQLITE} "VACUUM INTO '$HOLDFAST_BACKUP/db'" """), COPY_BACK),
-    Case("copy-of-open-file", "sqlite", sh('cp "$SQLITE_DATABASE" "$HOLDFAST_BACKUP/db"'), COPY_BACK,
-         mistake="The latest commits are in the WAL, and a checkpoint may change the file meanwhile."),
+    Case("copy-of-open-file", "sqlite", sh(COPY_OUT), COPY_BACK,
+         mistake="The latest commits are in the WAL, and a checkpoint may change the file meanwhile.",
+         finding=Finding("restore.mixed-moments", "older than the table accounts", searched=TORN),
+         forced_save=sh(CHECKPOINTS, COPY_OUT, CHECKPOINTS, COPY_ACCOUNTS)),
     Case("dump-without-header", "sqlite", sh(f'{SQLITE} .dump >"$HOLDFAST_BACKUP/dump"'), LOAD,
-         mistake="A dump lacks the numbers in the file's header.", finding="user_version|application_id"),
+         mistake="A dump lacks the numbers in the file's header.",
+         finding=Finding("restore.object-differs", "user_version|application_id")),
 ]
-HAS_DISKS = subprocess.run(["sh", "-c", "unshare --mount true <>/dev/fuse"], capture_output=True, check=False).returncode == 0 \
-    if Path("/dev/fuse").exists() else False
-needs_disks = unittest.skipUnless(HAS_DISKS, "no disk can fail here")
+# Without `set -e`, these lines have the exit status of rm.
+BY_WAY_OF_A_FILE = ("copy=$(mktemp)", f"""{SQLITE} "VACUUM INTO '$copy'" """, 'cp "$copy" "$HOLDFAST_BACKUP/db"', 'rm "$copy"')
+# The watch of commands refuses a write of sqlite3, and the repository's disk one of cp.
+FULL_AT_SYSTEM_CALL = f"{BACKUP} fault: FULL_DISK"
+FULL_IN_REPOSITORY = f"{BACKUP} fault: FULL_DISK in_repository: true"
 
 
 @unittest.skipUnless(shutil.which("sqlite3"), "sqlite3 is not installed")
@@ -117,16 +128,16 @@ class Faults(InFolder):
             steps {{ gap_us: 5000000 fault {{ crash {{ {NODE} restart_after_us: 100000 }} }} }} {GET}""", WATCHES)
         self.assertRegex((self.folder / "states").read_text(), r"^(stopped\n)+ended -9\n$")
 
-    @needs_disks
     def test_a_loss_of_power_takes_only_what_was_not_synced(self) -> None:
+        verdicts.need_abilities(str(HOLDFAST), DISK)
         steps = PUT.format(1) + "".join(
             f"steps {{ gap_us: 1000000 salt: {salt} fault {{ crash {{ {NODE} kind: POWER_LOSS restart_after_us: 100000 }} }} }}"
             + GET + PUT.format(salt) for salt in range(2, 5))
         self.run_plan(0, steps)
-        self.assertIn("FOUND", self.run_plan(1, steps, NEVER_SYNCS, "--no-minimize", "--repeat=0"))
+        self.assertIn("\ncode: linearizability.row-missing\n", self.run_plan(1, steps, NEVER_SYNCS, "--no-minimize", "--repeat=0"))
 
-    @needs_disks
     def test_a_disk_fails_for_the_processes(self) -> None:
+        verdicts.need_abilities(str(HOLDFAST), DISK)
         self.run_plan(0, f"""{PUT.format(1)}
             steps {{ gap_us: 2000000 fault {{ disk {{ {NODE} effect: NO_SPACE path_class: LOG lasting: true }} }} }}
             {PUT.format(2)} {GET}""", NOTES_ERRORS)
@@ -153,12 +164,32 @@ class Findings(InFolder):
 
 
 @unittest.skipUnless(shutil.which("sqlite3"), "sqlite3 is not installed")
+class Pairs(unittest.TestCase):
+    """One right and one wrong pair, through the sandbox, the watch of commands and the disk."""
+
+    def run_pair(self, options: str, *drills: str) -> "subprocess.CompletedProcess[str]":
+        verdicts.need_abilities(str(HOLDFAST), SANDBOX, DISK)
+        done: subprocess.CompletedProcess[str] = verdicts.run_once(
+            [str(HOLDFAST), "run", "--system=sqlite", f"--save={sh(*BY_WAY_OF_A_FILE, options=options)}", f"--restore={COPY_BACK}"],
+            plan(BACKUP, *drills))
+        return done
+
+    def test_the_right_pair_reports_a_full_disk(self) -> None:
+        verdicts.expect_pass(self.run_pair("-eu", FULL_AT_SYSTEM_CALL, FULL_IN_REPOSITORY),
+                             "rows +held in 1 restore", "disk full +held: the command reported the failure 2 times")
+
+    def test_the_wrong_pair_hides_a_full_disk(self) -> None:
+        finding = Finding("backup.hides-failure", "although the disk was full at the write to snapshot-2/db at byte 0 by cp")
+        verdicts.expect_finding(self.run_pair("-u", FULL_IN_REPOSITORY), finding, is_search=False)
+
+
+@unittest.skipUnless(shutil.which("sqlite3"), "sqlite3 is not installed")
 class Commands(unittest.TestCase):
     def test_right_ones_pass_and_wrong_ones_get_a_finding(self) -> None:
         for case in CASES:
             with self.subTest(case.name):
-                self.assertEqual(problem_of(case, [str(HOLDFAST), "run", "--system=sqlite", "--setting=journal_mode=wal"], ""), "")
+                check(case, str(HOLDFAST))
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(verdicts.status_of(unittest.main(verbosity=2, exit=False).result))
