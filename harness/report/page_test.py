@@ -60,6 +60,13 @@ TOO_WIDE = """[...document.body.querySelectorAll('*')].filter((element) =>
     element.checkVisibility() && !element.closest('.unseen, .skip') && !element.parentElement.closest('.wide') &&
     element.getBoundingClientRect().right > innerWidth + 0.5).map((element) => element.outerHTML.slice(0, 100))"""
 
+# Makes `announced` a promise of the next text for screen readers. That text comes once the command is copied, and it
+# goes again by itself.
+EXPECT_ANNOUNCEMENT = """void (window.announced = new Promise((resolve) => {
+    const status = document.querySelector('[role=status]');
+    new MutationObserver(() => status.textContent && resolve(status.textContent)).observe(status, {childList: true});
+}))"""
+
 
 class ReportPage(unittest.TestCase):
     @classmethod
@@ -112,18 +119,23 @@ class ReportPage(unittest.TestCase):
     def test_the_command_is_copied_by_mouse_and_by_keyboard(self):
         page = self.show()
         page.call("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
+        page.evaluate(EXPECT_ANNOUNCEMENT)
         page.click("[data-copy]")
+        self.assertEqual(page.evaluate("announced"), "Copied.")
         self.assertEqual(page.evaluate("navigator.clipboard.readText()"), EXAMPLE["causes"][0]["replay"])
-        self.assertEqual(page.evaluate("document.querySelector('[role=status]').textContent"), "Copied.")
         page.evaluate("document.querySelectorAll('[data-copy]')[1].focus()")
+        page.evaluate(EXPECT_ANNOUNCEMENT)
         page.press("Enter", 13, "\r")
+        self.assertEqual(page.evaluate("announced"), "Copied.")
         self.assertEqual(page.evaluate("navigator.clipboard.readText()"), EXAMPLE["causes"][1]["replay"])
 
     def test_the_command_is_copied_where_the_browser_offers_no_clipboard_object(self):
         page = self.show()
         page.call("Browser.grantPermissions", permissions=["clipboardReadWrite", "clipboardSanitizedWrite"])
         page.evaluate("navigator.clipboard.writeText = undefined")
+        page.evaluate(EXPECT_ANNOUNCEMENT)
         page.click("[data-copy]")
+        self.assertEqual(page.evaluate("announced"), "Copied.")
         self.assertEqual(page.evaluate("navigator.clipboard.readText()"), EXAMPLE["causes"][0]["replay"])
 
     def test_causes_open_and_close_by_mouse_and_by_keyboard(self):

@@ -12,7 +12,6 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
@@ -50,6 +49,24 @@ class TimelinePage(unittest.TestCase):
             or event["method"] == "Network.requestWillBeSent"
             and not event["params"]["request"]["url"].startswith("file:")
         ]
+
+    def work_of_opening(self, page):
+        """Returns how many blocks of its scripts the page runs while it opens, and how many elements it has then."""
+        self.browser.call("Profiler.enable")
+        self.browser.call("Profiler.startPreciseCoverage", callCount=True, detailed=True)
+        try:
+            self.assertIn("VIOLATION", self.show(page).evaluate(CHOSEN))
+            scripts = self.browser.call("Profiler.takePreciseCoverage")["result"]
+        finally:
+            self.browser.call("Profiler.disable")
+        blocks = sum(
+            block["count"]
+            for script in scripts
+            if script["url"] == page.as_uri()
+            for function in script["functions"]
+            for block in function["ranges"]
+        )
+        return blocks, self.browser.evaluate("document.querySelectorAll('*').length")
 
     def test_every_view_is_readable_and_has_a_picture(self):
         for width, height, mode in VIEWS:
@@ -106,7 +123,7 @@ class TimelinePage(unittest.TestCase):
         page.click("#all")
         self.assertEqual(page.evaluate(picture), whole)
 
-    def test_a_timeline_of_20000_operations_opens_in_two_seconds(self):
+    def test_a_timeline_of_20000_operations_opens_with_little_work_for_each(self):
         text = self.page.read_text()
         data = json.loads(html.unescape(DATA.search(text)[2]))
         begin, end = data["begin"], data["end"]
@@ -116,10 +133,10 @@ class TimelinePage(unittest.TestCase):
             data["items"].append([client, "call", at, at + 2_000, f'client 0, table 0: put "k{i}" = "v{i}": ok', False])
         large = self.folder / "large.html"
         large.write_text(DATA.sub(lambda found: found[1] + html.escape(json.dumps(data)) + found[3], text, count=1))
-        started = time.monotonic()
-        page = self.show(large)
-        self.assertIn("VIOLATION", page.evaluate(CHOSEN))
-        self.assertLess(time.monotonic() - started, 2)
+        blocks, elements = self.work_of_opening(large)
+        self.assertGreater(blocks, OPERATIONS, "the blocks are not counted")
+        self.assertLess(blocks, 200 * OPERATIONS, "each operation needs about 50 blocks")
+        self.assertEqual(elements, self.work_of_opening(self.page)[1])
 
     def test_what_the_command_prints_is_on_the_page(self):
         page = self.show()
@@ -130,4 +147,4 @@ class TimelinePage(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=sys.argv[:1], verbosity=2)
