@@ -35,7 +35,7 @@ for job in 7 8; do # two nights in one folder
   expect "a gap in the numbers" --shard=2/2
   expect "the last task" "merge $work/out/part-1 $work/out/part-2 --out=$work/out/night"
 done
-if run_task 8 5 2 2>/dev/null; then
+if run_task 8 5 2 2>"$work/refusal" || ! grep -q "no part of 2 is free" "$work/refusal"; then
   echo "a third task of two was not refused" >&2
   exit 1
 fi
