@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
 """Reproduces the defects of released systems that the files defects.json list, and writes the tables in docs/defects.
 
-Usage: reproduce.py --holdfast=PROGRAM [--programs=DIR]... [--check] [--only=NAME] [--plans]
+Usage: reproduce.py --holdfast=PROGRAM [--programs=DIR]... [--check] [--only=NAME] [--system=NAME] [--plans]
        reproduce.py --table [--check]
 
-A defect is shown by its script if it has one, and by its plan otherwise. One that did not show, or showed to another judge, ends
-this script with status 1, and nothing is written. Defects of a version that is neither in PATH nor in a folder of --programs are
-left out and named; the tables keep their rows. --check writes nothing. --table writes the tables from the files, and runs nothing;
-with --check, its status is 1 if they are out of date. --plans replays each stored plan until Holdfast finds its defect, also where
-there is a script, and writes nothing.
+A defect is shown by its script if it has one, and by its plan otherwise. A script shows it by the exit status 1 and the line
+"DEFECT: ARGUMENT", with its own first argument. A plan shows it by a finding of its "judge" that Holdfast says resembles it. A defect
+that did not show ends this script with status 1, and nothing is written. Defects of a version that is neither in PATH nor in a folder
+of --programs are left out; the tables keep their rows. The status is 77 then, which ctest counts as skipped, and the last line says
+why. --check writes nothing. --table writes the tables from the files, and runs nothing; with --check, its status is 1 if they are out
+of date. --plans runs each stored plan until Holdfast finds its defect, also where there is a script, and writes nothing.
 
 "harm" chooses the table of a defect, "found_by" is one of FOUND_BY, and "upstream" begins with one of STATES. A defect with
 "same_cause_as" shares the row of that one. The order within a file is a part of the ids of causes, so new defects go at its end.
@@ -24,6 +25,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parent.parent / "docs/defects/README.md"
@@ -46,7 +48,10 @@ def installed(holdfast, folders):
     """The folder with the programs of each system and version that can be tested; empty for those in PATH."""
     found = {}
     for folder in [""] + [str((path / "bin" if (path / "bin").is_dir() else path).resolve()) for path in folders]:
-        for words in map(str.split, run([holdfast, "systems"], folder).stdout.splitlines()[1:]):
+        listed = run([holdfast, "systems"], folder)
+        if listed.returncode != 0:
+            sys.exit(f"`holdfast systems` has failed:\n{listed.stdout}")
+        for words in map(str.split, listed.stdout.splitlines()[1:]):
             if words[2:] == ["ready"]:
                 found.setdefault((words[0], words[1]), folder)
     return found
@@ -57,39 +62,59 @@ def has_tools(defect, programs):
     return "tools_version" not in defect or defect["tools"].split()[-1] in run(["env", *defect["tools_version"]], programs).stdout
 
 
-def command_of(defect, folder, holdfast="holdfast"):
+def why_left_out(defect, programs):
+    if programs is None:
+        return f"{defect['system']} {defect['version']} is not installed"
+    if not has_tools(defect, programs):
+        return f"{defect['tools']} is not installed"
+    return "only root can mount its disk" if defect.get("needs_root") and os.geteuid() != 0 else None
+
+
+def command_of(defect, folder):
     if "script" in defect:
         script, *arguments = shlex.split(defect["script"])
         return [str(folder / script), *arguments]
-    return [holdfast, "replay", f"--system={defect['system']}", str(folder / defect["plan"])]
+    return ["holdfast", "replay", f"--system={defect['system']}", str(folder / defect["plan"])]
 
 
-def shows(defect, done):
-    if "script" in defect:
-        return done.returncode == 1 and "Traceback" not in done.stdout
-    return done.returncode == 1 and re.search(rf"^\s*{re.escape(defect['judge'])}\b", done.stdout, re.M) is not None
+def run_script(defect, folder, programs):
+    """Returns whether the script shows the defect, and its output."""
+    command = command_of(defect, folder)
+    done = run(command, programs)
+    return done.returncode == 1 and f"DEFECT: {command[1]}" in done.stdout.splitlines() and "Traceback" not in done.stdout, done.stdout
 
 
-def reproduce(defect, command, programs):
+def run_plan(defect, folder, holdfast, programs):
+    """The same for the plan. Unlike `replay`, `run` names the known defects that its finding resembles."""
+    with tempfile.TemporaryDirectory() as out:
+        done = run([holdfast, "run", f"--system={defect['system']}", f"--plan={folder / defect['plan']}", "--repeat=0",
+                    "--no-minimize", f"--out={out}"], programs)
+    said = (f"\ncode: {defect['judge']}.", f"\nresembles the known defect {defect['name']}: ")
+    return done.returncode == 1 and all(line in done.stdout for line in said), done.stdout
+
+
+def reproduce(defect, folder, holdfast, programs):
     """Notes in the defect how often it showed, and returns whether it did."""
-    runs = [run(command, programs) for _ in range(SCRIPT_RUNS if "script" in defect else defect.get("replays", REPLAYS))]
-    shown = sum(shows(defect, done) for done in runs)
+    if "script" in defect:
+        runs = [run_script(defect, folder, programs) for _ in range(SCRIPT_RUNS)]
+    else:
+        runs = [run_plan(defect, folder, holdfast, programs) for _ in range(defect.get("replays", REPLAYS))]
+    shown = sum(shows for shows, _ in runs)
     defect["shown"] = f"{shown} of {len(runs)}"
     print(f"{defect['name']}: shown by {defect['shown']} runs", flush=True)
     if shown == 0:
-        print("\n".join(done.stdout for done in runs))
+        print("\n".join(output for _, output in runs))
     return shown > 0
 
 
 def find_by_plan(defect, folder, holdfast, programs):
     """Returns whether a replay of the defect's plan shows it."""
-    defect = {key: value for key, value in defect.items() if key != "script"}
     for number in range(1, PLAN_REPLAYS_MAX + 1):
-        done = run(command_of(defect, folder, holdfast), programs)
-        if shows(defect, done):
+        shows, output = run_plan(defect, folder, holdfast, programs)
+        if shows:
             print(f"{defect['name']}: found by replay {number} of its plan", flush=True)
             return True
-    print(f"{defect['name']}: NOT found by {PLAN_REPLAYS_MAX} replays of its plan; the last one printed:\n{done.stdout}", flush=True)
+    print(f"{defect['name']}: NOT found by {PLAN_REPLAYS_MAX} replays of its plan; the last one printed:\n{output}", flush=True)
     return False
 
 
@@ -140,33 +165,33 @@ def main():
     parser.add_argument("--check", action="store_true")
     parser.add_argument("--plans", action="store_true")
     parser.add_argument("--only", metavar="NAME", choices=[defect["name"] for defects in lists.values() for defect in defects])
+    parser.add_argument("--system", choices=sorted({defect["system"] for defects in lists.values() for defect in defects}))
     options = parser.parse_args()
+    left_out = []
     if options.holdfast:
         versions = installed(options.holdfast, options.programs)
         results = []
         for file, defects in lists.items():
             for defect in (defect for defect in defects if options.only in (None, defect["name"])):
                 programs = versions.get((defect["system"], defect["version"]))
-                if options.plans and "plan" not in defect:
+                if (options.plans and "plan" not in defect) or options.system not in (None, defect["system"]):
                     continue
-                if programs is None:
-                    print(f"{defect['name']}: left out, since {defect['system']} {defect['version']} is not installed")
-                elif not has_tools(defect, programs):
-                    print(f"{defect['name']}: left out, since {defect['tools']} is not installed")
-                elif defect.get("needs_root") and os.geteuid() != 0:
-                    print(f"{defect['name']}: left out, since only root can mount its disk")
-                elif options.plans:
-                    results.append(find_by_plan(defect, file.parent, options.holdfast, programs))
+                if reason := why_left_out(defect, programs):
+                    print(f"{defect['name']}: left out, since {reason}")
+                    left_out.append(reason)
                 else:
-                    results.append(reproduce(defect, command_of(defect, file.parent, options.holdfast), programs))
+                    results.append((find_by_plan if options.plans else reproduce)(defect, file.parent, options.holdfast, programs))
         if not all(results):
             sys.exit(1)
-        if not results:
-            sys.exit(77)  # ctest counts this as skipped.
+        if not results and not left_out:
+            sys.exit("no defect fits these options")
     if not options.check and not options.plans:
         write(lists)
     elif options.table and page_with_tables(lists) != PAGE.read_text():
         sys.exit("the tables of docs/defects/README.md differ from the files defects.json; reproduce.py --table writes them")
+    if left_out:
+        print(f"{len(left_out)} of {len(left_out) + len(results)} defects were left out: {'; '.join(sorted(set(left_out)))}")
+        sys.exit(77)
 
 
 if __name__ == "__main__":

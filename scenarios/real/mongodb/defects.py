@@ -314,7 +314,9 @@ def main() -> int:
                     results.append(DEFECTS[name](Attempt(source, target, pathlib.Path(folder), flags.control)))
             wrong = [result[:700] for result in results if result]
             print(f"{name}: {len(wrong)} of {len(results)} backups are wrong", *wrong[:1], sep="\n  ", flush=True)
-            shows = shows or bool(wrong)
+            if wrong:
+                print("DEFECT:", name, flush=True)
+                shows = True
     return int(shows)
 
 

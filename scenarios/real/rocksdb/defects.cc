@@ -220,5 +220,7 @@ int main(int count, char** arguments) {
     return 2;
   }
   std::cout << "RocksDB " << rocksdb::GetRocksVersionAsString() << std::endl;
-  std::_Exit(defects.at(arguments[1])(count == 3) ? 1 : 0);
+  const bool shows = defects.at(arguments[1])(count == 3);
+  if (shows) std::cout << "DEFECT: " << arguments[1] << std::endl;
+  std::_Exit(shows ? 1 : 0);
 }

@@ -153,6 +153,8 @@ def main() -> int:
         print(f"the steps could not be carried out: {error}", file=sys.stderr)
         return 2
     print(f"expected: {expected!r}\nfound:    {found!r}")
+    if found != expected:
+        print("DEFECT:", arguments.defect)
     return int(found != expected)
 
 

@@ -91,6 +91,8 @@ def main() -> int:
         print(f"the steps could not be carried out: {error}", file=sys.stderr)
         return 2
     print(f"expected: {expected}\nfound:    {found}")
+    if found != expected:
+        print("DEFECT:", arguments.defect)
     return int(found != expected)
 
 

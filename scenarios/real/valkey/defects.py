@@ -394,6 +394,8 @@ def main() -> int:
         print("The steps could not be carried out:", " ".join(str(error).split()), file=sys.stderr)
         return 2
     print(f"{'right' if found == expected else 'WRONG'}: expected {expected}, found {found}")
+    if found != expected:
+        print("DEFECT:", arguments.defect)
     return int(found != expected)
 
 
