@@ -57,7 +57,7 @@ int Journal::ChangeData(const InodePtr& inode, int file, const DataChange& chang
     } else {
       data = std::make_unique<SimulatorData>(size, faults::IsOrderedFile(inode->name().filename().string()));
     }
-    files_[inode->number] = {inode, std::move(data), now_()};
+    files_[inode->number] = {inode, std::move(data), now_(), next_place_++};
   }
   return files_.at(inode->number).data->Change(file, change, moment);
 }
@@ -122,8 +122,9 @@ int Journal::LosePower(uint64_t salt, bool during_sync) {
   if (const int error = is_journaled ? names_.KeepUntil(moment) : names_.KeepSome(sut::Mix({salt, 1}))) return error;
   // Often the power goes before anything unsynced was written, unless a sync was at it.
   const bool all_lost = !during_sync && sut::Mix({salt, 2}) % 2 == 0;
+  next_place_ = 0;
   for (const auto& [number, unsynced] : std::exchange(files_, {})) {
-    PowerLoss loss{.moment = moment, .draw = sut::Mix({salt, 3, number})};
+    PowerLoss loss{.moment = moment, .draw = sut::Mix({salt, 3, unsynced.place})};
     if (!all_lost) loss.fate = ChooseFate(loss.draw, during_sync && is_journaled);
     const int file = open(unsynced.inode->path().c_str(), O_RDWR | O_CLOEXEC);
     if (file < 0) return errno;

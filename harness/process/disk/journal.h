@@ -61,6 +61,9 @@ class Journal {
     InodePtr inode;
     std::unique_ptr<UnsyncedData> data;
     Time since;  // its oldest unsynced data are not older
+    // Its place among the files that have changed since the last loss of power. Unlike the number of its inode, that is
+    // the same whenever the same operations are done, so that a salt always chooses the same.
+    uint64_t place = 0;
   };
 
   // Commits first, if ext4 would have done so by now. So no thread has to watch the time.
@@ -73,6 +76,7 @@ class Journal {
   const std::function<Time()> now_;
   UnsyncedNames names_;
   std::map<uint64_t, File> files_;  // by inode, those whose data a loss of power may change
+  uint64_t next_place_ = 0;
   // Invariant: committed_ <= earliest_ <= moment_.
   uint64_t committed_ = 0;
   uint64_t earliest_ = 0;  // of the moments that a loss of power may go back to
