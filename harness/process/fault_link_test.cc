@@ -22,6 +22,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "harness/process/proxy_network.h"
 
@@ -31,7 +32,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // For what must happen; a slow machine may take it.
-constexpr int kPatienceMs = 30'000;
+constexpr int kPatienceMs = 120'000;
 // For what must not happen: long enough that it would have.
 constexpr int kMomentMs = 150;
 
@@ -40,13 +41,17 @@ class Socket {
  public:
   explicit Socket(int fd) : fd_(fd) {}
   ~Socket() { Close(); }
-  Socket(Socket&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  Socket(Socket&& other) noexcept : fd_(std::exchange(other.fd_, -1)), was_reset_(other.was_reset_) {}
   Socket(const Socket&) = delete;
 
   static Socket To(uint16_t port) {
     Socket made(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const sockaddr_in address = Loopback(port);
-    EXPECT_EQ(connect(made.fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+    if (connect(made.fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+      // A reset may come before this thread learns that it was connected.
+      made.was_reset_ = errno == ECONNRESET;
+      EXPECT_TRUE(made.was_reset_) << "error " << errno;
+    }
     return made;
   }
   static sockaddr_in Loopback(uint16_t port) {
@@ -84,7 +89,12 @@ class Socket {
   // Whether a reset comes.
   bool IsReset() const {
     char byte = 0;
-    return Ready(kPatienceMs) && recv(fd_, &byte, 1, 0) < 0 && errno == ECONNRESET;
+    return was_reset_ || (Ready(kPatienceMs) && recv(fd_, &byte, 1, 0) < 0 && errno == ECONNRESET);
+  }
+  // Whether the orderly end comes.
+  bool IsEnded() const {
+    char byte = 0;
+    return Ready(kPatienceMs) && recv(fd_, &byte, 1, 0) == 0;
   }
   void Close() {
     if (fd_ >= 0) close(std::exchange(fd_, -1));
@@ -93,6 +103,7 @@ class Socket {
 
  private:
   int fd_;
+  bool was_reset_ = false;
 };
 
 // The far side.
@@ -152,7 +163,7 @@ class FaultLinkTest : public ::testing::Test {
     const auto give_up = Clock::now() + std::chrono::milliseconds(kPatienceMs);
     while (!condition(Counters())) {
       if (Clock::now() > give_up) return false;
-      std::this_thread::yield();
+      std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
     return true;
   }
@@ -182,7 +193,7 @@ TEST_F(FaultLinkTest, WithoutFaultsEveryBytePassesBothWaysAndTheEndToo) {
   server.Send("answer");
   EXPECT_EQ(client.Receive(6), "answer");
   client.Close();
-  EXPECT_EQ(server.Receive(1), "") << "its end arrives";
+  EXPECT_TRUE(server.IsEnded()) << "its end arrives";
   EXPECT_EQ(Counters().bytes_passed, large.size() + 6);
   EXPECT_EQ(Counters().resets, 0u);
 }
@@ -247,6 +258,9 @@ TEST_F(FaultLinkTest, AHalfOpenConnectionHidesTheEndOfTheOtherSide) {
   EXPECT_EQ(server.Receive(1), "x");
   Set(Backward({.flow = Flow::kHalfOpen}));
   server.Close();
+  // The proxy has seen that end once it has passed on what was sent after it.
+  client.Send("y");
+  ASSERT_TRUE(Await([](const LinkCounters& counters) { return counters.bytes_passed == 2; }));
   EXPECT_FALSE(client.Ready(kMomentMs)) << "nobody has told the client";
   Set({});
   EXPECT_TRUE(client.IsReset());
@@ -293,18 +307,21 @@ class ProxyNetworkTest : public ::testing::Test {
     const std::string address = network_->AddressesFor(from).at(sut::NodeId{to});
     return static_cast<uint16_t>(std::stoi(address.substr(address.find(':') + 1)));
   }
-  // A connection from `from`, and what of it has reached `to`: none within the time if its first bytes did not.
+  // A connection from `from`, and what of it has reached `to`: none if it was reset, or if its first bytes did
+  // not come within the time.
   std::pair<Socket, std::optional<Socket>> Connect(uint32_t from, uint32_t to, int timeout_ms) {
     const std::string greeting = "hello " + std::to_string(++greetings_);
     Socket client = Socket::To(Port(from, to));
     client.Send(greeting);
     const auto give_up = Clock::now() + std::chrono::milliseconds(timeout_ms);
-    do {
-      // A connection from before may come late.
-      if (!far_[to].HasCaller(timeout_ms)) break;
-      Socket server = far_[to].Accept();
-      if (server.Receive(greeting.size(), timeout_ms) == greeting) return {std::move(client), std::move(server)};
-    } while (Clock::now() < give_up);
+    // A connection from before may come late, and stay silent.
+    std::vector<Socket> callers;
+    while (!client.Ready(0) && Clock::now() < give_up) {
+      if (far_[to].HasCaller(1)) callers.push_back(far_[to].Accept());
+      for (Socket& server : callers) {
+        if (server.Receive(greeting.size(), 0) == greeting) return {std::move(client), std::move(server)};
+      }
+    }
     return {std::move(client), std::nullopt};
   }
   bool Passes(uint32_t from, uint32_t to, int timeout_ms) { return Connect(from, to, timeout_ms).second.has_value(); }
@@ -344,7 +361,7 @@ TEST_F(ProxyNetworkTest, CutOffFromItsClientsANodeHearsThemAndIsNotHeard) {
   for (uint64_t id = 1; id <= 6; ++id) {
     network_->Cut(id, {{1, ProxyNetwork::kClients}});
     EXPECT_FALSE(Answers(ProxyNetwork::kClients, 1, kMomentMs)) << id;
-    heard += Passes(ProxyNetwork::kClients, 1, kMomentMs) ? 1 : 0;
+    heard += Passes(ProxyNetwork::kClients, 1, kPatienceMs) ? 1 : 0;
     network_->Mend(id);
     EXPECT_TRUE(Answers(ProxyNetwork::kClients, 1, kPatienceMs)) << id;
   }

@@ -90,7 +90,7 @@ class DiskCallsTest : public ::testing::Test {
   }
 
   HeldCall AwaitHeld() const {
-    for (int attempt = 0; attempt < 30'000; ++attempt) {
+    for (int attempt = 0; attempt < 120'000; ++attempt) {
       if (const std::optional<HeldCall> held = disk_->Held().value()) return *held;
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
@@ -262,7 +262,7 @@ TEST_F(DiskCallsTest, AnOwnerThatWaitsForItsOwnDiskCanBeKilled) {
   ASSERT_EQ(waitpid(owner, &status, 0), owner);
   EXPECT_TRUE(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
   const auto has_ended = [&] { return !std::filesystem::exists(directory_ + "/disk.removed"); };
-  for (int attempt = 0; attempt < 30'000 && !has_ended(); ++attempt) {
+  for (int attempt = 0; attempt < 120'000 && !has_ended(); ++attempt) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   EXPECT_TRUE(has_ended());

@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,7 +20,7 @@ using ::testing::IsEmpty;
 
 class NodeFaultsTest : public ProcessTest {
  protected:
-  static constexpr int64_t kSnapshotTimeoutUs = 4'000'000;  // of the cluster's time
+  static constexpr int64_t kSnapshotTimeoutUs = 12'000'000;  // of the cluster's time
 
   void SetUp() override {
     if (const absl::Status possible = MountedDisk::Possible(); !possible.ok()) GTEST_SKIP() << possible;
@@ -39,15 +38,6 @@ class NodeFaultsTest : public ProcessTest {
   }
   void PutMany(const std::string& prefix, int count) {
     for (int i = 0; i < count; ++i) EXPECT_EQ(Put(absl::StrCat(prefix, i), absl::StrCat("v", i)), sut::Outcome::kOk);
-  }
-  // Writes until the condition holds.
-  bool PutUntil(const std::function<bool()>& reached) {
-    const int64_t give_up_us = cluster_->NowUs() + kSpeed * kPatienceUs;
-    for (int i = 0; !reached(); ++i) {
-      if (cluster_->NowUs() > give_up_us) return false;
-      EXPECT_EQ(Put(absl::StrCat("more", i % 10), "v"), sut::Outcome::kOk);
-    }
-    return true;
   }
   bool AwaitDown(uint32_t node) {
     return Await([&] { return !cluster_->IsUp(node); });
@@ -77,10 +67,24 @@ class NodeFaultsTest : public ProcessTest {
     }
     return std::nullopt;
   }
-  int64_t ClockUs(uint32_t node) {
-    const auto status = cluster_->AskNow(node);
-    return status ? status->clock_us() : 0;
+  // No list shows that the master has given a snapshot up until the tablets have followed, but its store does.
+  bool IsGivenUp(const std::string& snapshot) {
+    sut::proto::Maintenance flush;
+    flush.set_kind(sut::proto::Maintenance::FLUSH);
+    cluster_->SendMaintenance(1, check::kMasterObject, flush);
+    // An inspection stops all servers, so they get some time between two of them.
+    cluster_->RunUntil(cluster_->NowUs() + 1'000'000, nullptr);
+    for (const check::ReplicaInspection& replica : cluster_->Inspect().replicas) {
+      for (const auto& [key, value] : replica.rows) {
+        sut::proto::SnapshotInfo stored;
+        if (stored.ParseFromString(value) && stored.id() == snapshot &&
+            stored.state() == sut::proto::SnapshotInfo::FAILING)
+          return true;
+      }
+    }
+    return false;
   }
+  int64_t ClockUs(uint32_t node) { return AwaitStatus(node).clock_us(); }
   // How far the clock of one node is ahead of that of another, at least: time passes between the two readings.
   int64_t LeastLeadUs(uint32_t node, uint32_t other) {
     const int64_t first_us = ClockUs(node);
@@ -144,12 +148,13 @@ TEST_F(NodeFaultsTest, ACreateOnFullDisksFailsAndLeavesNothing) {
   EXPECT_EQ(refused.outcome, sut::Outcome::kFail);
   EXPECT_THAT(refused.reply.message(), HasSubstr("The snapshot state is not complete"));
   // The master gives it up, and there is room again.
-  cluster_->RunUntil(cluster_->NowUs() + 2 * kSnapshotTimeoutUs, nullptr);
+  ASSERT_TRUE(Await([&] { return IsGivenUp(snapshot); }));
   EXPECT_NE(StateOf(snapshot), sut::proto::SnapshotInfo::COMPLETE);
   for (uint32_t node = 1; node <= 3; ++node) cluster_->disks()->DisarmDiskFault(node, full[node - 1]);
   EXPECT_TRUE(Await([&] { return StateOf(snapshot) == sut::proto::SnapshotInfo::FAILED; }));
-  ASSERT_TRUE(AwaitQuiet()) << ::testing::PrintToString(cluster_->WhyNotQuiet());
-  for (const check::ReplicaInspection& replica : cluster_->Inspect().replicas) {
+  const check::Inspection inspection = AwaitQuietInspection();
+  EXPECT_EQ(inspection.replicas.size(), 6u);
+  for (const check::ReplicaInspection& replica : inspection.replicas) {
     EXPECT_THAT(replica.strays, IsEmpty());
     EXPECT_THAT(replica.snapshots, IsEmpty());
   }
@@ -172,9 +177,8 @@ TEST_F(NodeFaultsTest, ALostWriteDamagesTheNodeAndTheOthersComeToRestWithoutIt) 
   EXPECT_EQ(cluster_->disks()->DiskFaultsStruck(node), 1u);
   ASSERT_TRUE(cluster_->Crash(node, fault::Crash::PROCESS_DEATH, 0).ok());
   PutMany("b", 5);
-  EXPECT_TRUE(AwaitQuiet()) << ::testing::PrintToString(cluster_->WhyNotQuiet());
-  const check::Inspection inspection = cluster_->Inspect();
-  EXPECT_TRUE(inspection.quiet);
+  const check::Inspection inspection = AwaitQuietInspection();
+  EXPECT_GE(inspection.replicas.size(), 4u);
   for (const check::ReplicaInspection& replica : inspection.replicas) {
     EXPECT_EQ(replica.damaged, replica.replica.node == node);
   }

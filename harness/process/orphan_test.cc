@@ -4,10 +4,8 @@
 // The harness is a child of the test, which itself starts no thread and no gRPC, so that it may fork.
 
 #include <gtest/gtest.h>
-#include <netinet/in.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <set>
 #include <sstream>
 #include <string>
@@ -22,6 +21,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "harness/process/process_cluster.h"
 
 namespace holdfast::process {
@@ -66,15 +66,22 @@ std::set<uint16_t> PortsBelow(const std::string& directory) {
   return ports;
 }
 
-bool SomebodyListensOn(uint16_t port) {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const bool connected = connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  close(fd);
-  return connected;
+// The inodes of the sockets that listen, with their ports. Another test may get a port as soon as it is free, but it
+// gets another inode.
+using Listeners = std::map<std::string, uint16_t>;
+
+Listeners ListenersOn(const std::set<uint16_t>& ports) {
+  Listeners listeners;
+  for (const char* table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream lines(table);
+    for (std::string line; std::getline(lines, line);) {
+      const std::vector<std::string> fields = absl::StrSplit(line, ' ', absl::SkipEmpty());
+      if (fields.at(3) != "0A") continue;  // TCP_LISTEN
+      const auto port = static_cast<uint16_t>(std::stoi(fields[1].substr(fields[1].find(':') + 1), nullptr, 16));
+      if (ports.contains(port)) listeners[fields.at(9)] = port;
+    }
+  }
+  return listeners;
 }
 
 struct Deaf : ClusterObserver {
@@ -117,10 +124,17 @@ class OrphanTest : public ::testing::Test {
     auto cluster = ProcessCluster::Create(
         plan, {.server_binary = HOLDFAST_SERVER_BINARY, .disk_binary = HOLDFAST_DISK_BINARY, .work_dir = work_->path()},
         &observer);
-    const bool good = cluster.ok() && (*cluster)->Start().ok();
+    const bool good = cluster.ok() && (*cluster)->Start().ok() && AwaitAllServers(cluster->get());
     char go = 0;
     if (write(ready_[1], good ? "y" : "n", 1) != 1 || read(go_[0], &go, 1) != 1) return false;
     return good && (*cluster)->Stop().ok();
+  }
+  // The start waits only for a majority.
+  static bool AwaitAllServers(ProcessCluster* cluster) {
+    bool was_quiet = false;
+    cluster->RunUntil(cluster->NowUs() + std::chrono::microseconds(kPatience).count(),
+                      [&] { return was_quiet = cluster->IsQuiet(); });
+    return was_quiet;
   }
   void Release() { EXPECT_EQ(write(go_[1], "g", 1), 1); }
 
@@ -131,10 +145,10 @@ class OrphanTest : public ::testing::Test {
 
 // The kernel kills them; nobody here can wait for their ends but by looking. One that is ending has no command line any
 // more while it still closes its files, so ports are waited for too.
-void ExpectNothingLeft(const std::string& directory, const std::set<uint16_t>& ports) {
+void ExpectNothingLeft(const std::string& directory, const Listeners& listeners) {
   const auto give_up = std::chrono::steady_clock::now() + kPatience;
   const auto wait_until = [&](const auto& done) {
-    for (; !done(); std::this_thread::yield()) {
+    for (; !done(); std::this_thread::sleep_for(std::chrono::milliseconds(10))) {
       if (std::chrono::steady_clock::now() >= give_up) return false;
     }
     return true;
@@ -142,8 +156,9 @@ void ExpectNothingLeft(const std::string& directory, const std::set<uint16_t>& p
   EXPECT_TRUE(wait_until([&] { return ServersWith(directory).empty(); }));
   std::ifstream mounts("/proc/self/mounts");
   for (std::string line; std::getline(mounts, line);) EXPECT_EQ(line.find(directory), std::string::npos) << line;
-  for (const uint16_t port : ports) {
-    EXPECT_TRUE(wait_until([&] { return !SomebodyListensOn(port); })) << port;
+  EXPECT_FALSE(listeners.empty());
+  for (const auto& [inode, port] : listeners) {
+    EXPECT_TRUE(wait_until([&] { return !ListenersOn({port}).contains(inode); })) << port;
   }
 }
 
@@ -152,21 +167,22 @@ TEST_F(OrphanTest, AHarnessThatIsKilledLeavesNoProcessAndNoPort) {
   EXPECT_EQ(ServersWith(work_->path()).size(), MountedDisk::Possible().ok() ? 6u : 3u) << "servers and their disks";
   const std::set<uint16_t> ports = PortsBelow(work_->path());
   EXPECT_EQ(ports.size(), 12u) << "of three servers, of six links between them, and of the harness's three";
-  for (const uint16_t port : ports) EXPECT_TRUE(SomebodyListensOn(port)) << port;
+  for (const uint16_t port : ports) EXPECT_FALSE(ListenersOn({port}).empty()) << port;
+  const Listeners listeners = ListenersOn(ports);
   ASSERT_EQ(kill(harness, SIGKILL), 0);
   ASSERT_EQ(waitpid(harness, nullptr, 0), harness);
-  ExpectNothingLeft(work_->path(), ports);
+  ExpectNothingLeft(work_->path(), listeners);
 }
 
 TEST_F(OrphanTest, AHarnessThatEndsLeavesNoProcessNoPortAndNoDirectory) {
   const pid_t harness = ForkHarness();
-  const std::set<uint16_t> ports = PortsBelow(work_->path());
+  const Listeners listeners = ListenersOn(PortsBelow(work_->path()));
   EXPECT_FALSE(fs::is_empty(work_->path()));
   Release();
   int status = 0;
   ASSERT_EQ(waitpid(harness, &status, 0), harness);
   EXPECT_EQ(status, 0);
-  ExpectNothingLeft(work_->path(), ports);
+  ExpectNothingLeft(work_->path(), listeners);
   EXPECT_TRUE(fs::is_empty(work_->path()));
 }
 

@@ -35,9 +35,7 @@ TEST_F(ProcessClusterTest, WhatWasAcknowledgedSurvivesTheDeathOfEveryNodeAndIsOn
     EXPECT_FALSE(cluster_->IsUp(node));
   }
   for (uint32_t node = 1; node <= 3; ++node) EXPECT_TRUE(cluster_->Restart(node).ok());
-  ASSERT_TRUE(AwaitQuiet()) << ::testing::PrintToString(cluster_->WhyNotQuiet());
-  const check::Inspection inspection = cluster_->Inspect();
-  EXPECT_TRUE(inspection.quiet);
+  const check::Inspection inspection = AwaitQuietInspection();
   int tablets = 0;
   for (const check::ReplicaInspection& replica : inspection.replicas) {
     EXPECT_EQ(replica.error, "");
@@ -64,8 +62,9 @@ TEST_F(ProcessClusterTest, WhatWasAcknowledgedSurvivesALossOfPowerOfEveryNode) {
       EXPECT_TRUE(cluster_->Crash(node, fault::Crash::POWER_LOSS, static_cast<uint64_t>(round)).ok());
     }
     for (uint32_t node = 1; node <= 3; ++node) EXPECT_TRUE(cluster_->Restart(node).ok());
-    ASSERT_TRUE(AwaitQuiet()) << ::testing::PrintToString(cluster_->WhyNotQuiet());
-    for (const check::ReplicaInspection& replica : cluster_->Inspect().replicas) {
+    const check::Inspection inspection = AwaitQuietInspection();
+    ASSERT_EQ(inspection.replicas.size(), 6u);
+    for (const check::ReplicaInspection& replica : inspection.replicas) {
       if (replica.replica.tablet != check::kMasterObject) {
         EXPECT_EQ(replica.rows, (check::Rows{{"a", absl::StrCat(round)}}));
       }
@@ -97,8 +96,7 @@ TEST_F(ProcessClusterTest, AServerCanDieSomeChangesOfItsDiskAfterAProbe) {
       {.probe = static_cast<uint32_t>(sut::Probe::kEntriesAppended), .node = 2, .changes_later = 2},
       [&](uint32_t node) { struck = node; });
   ASSERT_TRUE(armed.ok());
-  for (int i = 0; i < 20 && !struck; ++i) EXPECT_EQ(Put("a", std::to_string(i)), sut::Outcome::kOk);
-  ASSERT_TRUE(Await([&] { return struck.has_value(); }));
+  ASSERT_TRUE(PutUntil([&] { return struck.has_value(); }));
   EXPECT_EQ(struck, 2u);
   EXPECT_TRUE(cluster_->Restart(2).ok());
   EXPECT_TRUE(AwaitQuiet());
@@ -165,10 +163,7 @@ TEST_F(ProcessClusterTest, DamagedMessagesAreDroppedAndTheClusterGoesOn) {
   EXPECT_TRUE(AwaitQuiet());
   EXPECT_THAT(told_.violations, IsEmpty());
   uint64_t damaged = 0;
-  for (uint32_t node = 1; node <= 3; ++node) {
-    const auto status = cluster_->AskNow(node);
-    if (status) damaged += status->damaged_messages();
-  }
+  for (uint32_t node = 1; node <= 3; ++node) damaged += AwaitStatus(node).damaged_messages();
   EXPECT_GT(damaged, 0u);
 }
 

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "harness/process/process_cluster.h"
 #include "harness/process/testing/small_plan.h"
 
@@ -60,6 +61,8 @@ class ProcessTest : public ::testing::Test {
     cluster_ = *std::move(made);
     const absl::Status started = cluster_->Start();
     ASSERT_TRUE(started.ok()) << started;
+    // The start waits only for a majority.
+    ASSERT_TRUE(AwaitQuiet()) << ::testing::PrintToString(cluster_->WhyNotQuiet());
   }
   // Returns whether the condition held at some moment. It is not asked again then: what real servers show can change
   // from one look to the next.
@@ -71,6 +74,18 @@ class ProcessTest : public ::testing::Test {
   }
   bool AwaitQuiet() {
     return Await([this] { return cluster_->IsQuiet(); });
+  }
+  // An election may begin at any moment on a busy machine, so only the inspection itself can tell that all was quiet.
+  check::Inspection AwaitQuietInspection() {
+    check::Inspection inspection;
+    EXPECT_TRUE(Await([&] { return cluster_->IsQuiet() && (inspection = cluster_->Inspect()).quiet; }))
+        << ::testing::PrintToString(cluster_->WhyNotQuiet());
+    return inspection;
+  }
+  sut::proto::NodeStatus AwaitStatus(uint32_t node) {
+    std::optional<sut::proto::NodeStatus> status;
+    EXPECT_TRUE(Await([&] { return (status = cluster_->AskNow(node)).has_value(); }));
+    return status.value_or(sut::proto::NodeStatus());
   }
   sut::CallResult Call(sut::proto::Request body, uint32_t object = 0) {
     std::optional<sut::CallResult> ended;
@@ -85,6 +100,15 @@ class ProcessTest : public ::testing::Test {
     mutation->set_key(key);
     mutation->set_value(value);
     return Call(std::move(body)).outcome;
+  }
+  // Writes until the condition holds.
+  bool PutUntil(const std::function<bool()>& reached) {
+    const int64_t give_up_us = cluster_->NowUs() + kSpeed * kPatienceUs;
+    for (int i = 0; !reached(); ++i) {
+      if (cluster_->NowUs() > give_up_us) return false;
+      EXPECT_EQ(Put(absl::StrCat("more", i % 10), "v"), sut::Outcome::kOk);
+    }
+    return true;
   }
   uint32_t Leader() {
     fault::Target target;
