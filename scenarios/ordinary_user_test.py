@@ -14,6 +14,9 @@ import time
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parent / "backups"))
+from verdicts import SKIPPED, need_system, status_of  # noqa: E402
+
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 EXAMPLE = Path(__file__).resolve().parent.parent / "harness/driver/example"
 HEAD = "format_version: 1 seed: 1 clients: 1 shape { nodes: %d replication_factor: %d tables: 1 tablets_per_table: 1 }\n"
@@ -25,7 +28,7 @@ WITHOUT_NAMESPACES = ("unshare", "--map-current-user", "--keep-caps", "sh", "-c"
                       ' && exec setpriv --inh-caps=-all --ambient-caps=-all "$@"', "sh")
 
 
-class OrdinaryUser(unittest.TestCase):
+class AsNobody(unittest.TestCase):
     top: Path
 
     @classmethod
@@ -62,6 +65,15 @@ class OrdinaryUser(unittest.TestCase):
     def write_plan(self, nodes: int, *steps: str) -> None:
         (self.folder / "plan").write_text(HEAD % (nodes, nodes) + "".join(steps))
 
+
+class Etcd(AsNobody):
+    def setUp(self) -> None:
+        need_system(str(HOLDFAST), "etcd")
+        super().setUp()
+
+    def test_the_doctor_finds_etcd(self) -> None:
+        self.assertIn("\nyes  etcd", self.call(0, "doctor"))
+
     def test_etcd_acknowledges_nothing_while_its_links_are_cut(self) -> None:
         self.write_plan(3, WRITE % (0, "before"), CUT % 1, CUT % 2, WRITE % (1_000_000, "meanwhile"),
                         WRITE % (4_000_000, "last"))
@@ -70,13 +82,17 @@ class OrdinaryUser(unittest.TestCase):
         self.assertIn('put "a" = "meanwhile"', while_cut)
         self.assertNotIn("step 4 ended: ok", while_cut)
 
+
+class OrdinaryUser(AsNobody):
     def test_a_power_loss_takes_what_a_server_has_not_synced(self) -> None:
         self.write_plan(1, *(WRITE % (2_000_000, salt) + POWER_LOSS % salt for salt in range(1, 4)))
         careless = self.folder / "careless"
         careless.write_text(f"#!/bin/sh\nexec {self.top}/example/wrong_driver.py SyncsNothing\n")
         careless.chmod(0o755)
         run = ("run", "--plan=plan", "--no-minimize", "--repeat=0")
-        self.call(1, *run, "--system=./careless")
+        # The server uses the index of a lost write again. If no write follows the loss, the last read shows it instead.
+        self.assertRegex(self.call(1, *run, "--system=./careless"),
+                         r"\ncode: (replica-agreement\.rows-differ|linearizability\.(row-missing|wrong-value))\n")
         self.call(0, *run, f"--system={self.top}/example/kv_driver.py")
 
     def test_nothing_is_left_of_a_run_that_is_killed(self) -> None:
@@ -93,7 +109,7 @@ class OrdinaryUser(unittest.TestCase):
 
     def test_the_doctor_finds_everything_possible(self) -> None:
         output = self.call(0, "doctor")
-        for subject in ("backup scripts", "partitions", "power loss", "etcd"):
+        for subject in ("backup scripts", "partitions", "power loss"):
             self.assertIn(f"\nyes  {subject}", output)
 
     def test_the_doctor_names_a_closed_device(self) -> None:
@@ -115,8 +131,8 @@ class OrdinaryUser(unittest.TestCase):
 if __name__ == "__main__":
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         print("this test needs root and /dev/fuse")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     if "HOLDFAST_TEST_IS_APART" not in os.environ:
         os.environ["HOLDFAST_TEST_IS_APART"] = "1"
         os.execvp("unshare", ["unshare", "--mount", sys.executable, "-B", __file__, str(HOLDFAST), *sys.argv[1:]])
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

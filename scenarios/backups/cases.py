@@ -21,8 +21,8 @@ class Case(NamedTuple):
     mistake: str = ""  # It is empty for a right pair.
     source: str = ""  # The URL of the public report.
     finding: Finding | None = None  # Every wrong pair has one.
-    # The written plan runs this instead of `save`, if a race depends on the order in which the files are read. It is the
-    # same command with an unlucky order, and waits until Holdfast's load has changed the files.
+    # No plan can say when a command reads which file. If that decides a race, the written plan runs this instead of `save`.
+    # It reads the files in an unlucky order, and waits in between until they have changed.
     forced_save: str = ""
     forced_environment: tuple[str, ...] = ()  # The servers of the written plan get these variables.
 
@@ -71,14 +71,15 @@ TO_GZIP = ' | gzip >"$HOLDFAST_BACKUP/dump.gz"'
 PG_LOAD = f'gunzip <"$HOLDFAST_BACKUP/dump.gz" | {PSQL} postgres'
 PG_BASE = 'pg_basebackup --checkpoint=fast --wal-method=stream -D "$HOLDFAST_BACKUP/data"'
 PG_CHECKPOINTS = after_changes('"$PGDATA/global/pg_control"')
-# This does what pg_basebackup does, but reads one table later than the others.
+# This does what pg_basebackup does, but reads one table later than the others, which a lock keeps at one moment.
 PG_SLOW_BASE = f"""coproc psql -XAtq -v ON_ERROR_STOP=1 postgres
 sql() {{ echo "$1;" >&"${{COPROC[1]}}" && read -r answer <&"${{COPROC[0]}}"; }}
 sql "SELECT pg_create_physical_replication_slot('base', immediately_reserve => true, temporary => true)"
 sql "SELECT pg_backup_start('base', fast => true)"
-{LIVE_COPY_OUT}
-sql "SELECT max(balance) FROM sample_customers"
+sql "BEGIN; LOCK sample_customers IN EXCLUSIVE MODE; CHECKPOINT; SELECT max(balance) FROM sample_customers"
 before=$answer
+{LIVE_COPY_OUT}
+sql "COMMIT; SELECT 1"
 while sql "SELECT max(balance) FROM sample_customers"; [ "$answer" = "$before" ]; do :; done
 sql "CHECKPOINT; SELECT pg_relation_filepath('sample_customers')"
 {copy_again('"$answer"', "pg_xact", "global/pg_control")}
@@ -275,6 +276,7 @@ WRONG: list[Case] = [
             f'  mongoimport {MONGO} -d holdfast -c "$(basename "$file" .json)" --drop --file="$file"', "done"),
          mistake="An export as JSON serves as the backup, which changes the types of numbers and has no indexes.",
          source=GITHUB + "mongodb/mongo-tools/issues/53",
+         # A transaction commits before each connection, so the first thing that is wrong is the moment of each export.
          finding=Finding("restore.mixed-moments", "not of one moment")),
     Case("mongodb-hard-links", "mongodb",
          sh(MONGO_LINKS, 'cp -al "$HOLDFAST_DIR/data" "$links"', MONGO_COPY_LINKS), sh(COPY_BACK),

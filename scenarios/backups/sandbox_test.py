@@ -15,6 +15,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from verdicts import NETWORK, SANDBOX, SKIPPED, need_abilities, need_system
+
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 DUMP = 'pg_dump postgres >"$HOLDFAST_BACKUP/dump"'
 PSQL = "psql -Xq -o /dev/null -v ON_ERROR_STOP=1"
@@ -138,7 +140,7 @@ class Commands(InFolder):
 
     def test_a_finding_is_printed_at_once_made_small_and_replayed(self) -> None:
         output = self.call(1, *self.holdfast, "run", "--system=postgres", f"--save={DUMP} --no-owner", f"--restore={LOAD}",
-                           "--jobs=1", "--repeat=0", "--out=out", "--keep-going=1")
+                           "--seed=1", "--plans=1", "--minimize-seconds=600", "--jobs=1", "--repeat=0", "--out=out", "--keep-going=1")
         self.assertRegex(output, r"the owner of .*\(investigated later\)(.|\n)*owners, grants, policies +FAILED")
         self.assertRegex(output, r"minimal steps:\n  1\. back up[^\n]*\n[^ ]")
         self.assertNotRegex(output, r"\b0 restores|no backup was restored|inventory|ledger|tablet")
@@ -152,11 +154,17 @@ class Commands(InFolder):
 if __name__ == "__main__":
     if os.geteuid() != 0:
         print("this test needs root")
-        sys.exit(77)
+        sys.exit(SKIPPED)
     if "HOLDFAST_TEST_IS_APART" not in os.environ:
+        try:
+            need_system(str(HOLDFAST), "postgres")
+            need_abilities(str(HOLDFAST), SANDBOX, NETWORK)
+        except unittest.SkipTest as reason:
+            print(reason)
+            sys.exit(SKIPPED)
         os.environ["HOLDFAST_TEST_IS_APART"] = "1"
         SETUP = ('ip link set lo up && mount -t tmpfs -o mode=755 tmpfs /run && mkdir -m 777 /run/postgresql && '
                  'mount -t tmpfs -o mode=755 tmpfs /var/backups && exec "$@"')
         os.execvp("unshare", ["unshare", "--mount", "--net", "--ipc", "sh", "-c", SETUP, "sh", sys.executable, "-B",
                               __file__, str(HOLDFAST), *sys.argv[1:]])
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -14,6 +14,8 @@ SANDBOX = "backup scripts in a sandbox"
 NETWORK = "partitions of real servers"
 DISK = "power loss and disk faults"
 HEAD = "format_version: 1 seed: 1 clients: 1 shape { nodes: 1 replication_factor: 1 tables: 1 tablets_per_table: 1 }\n"
+# With this salt, a power loss takes all names and data that were not synced.
+SALT = 5
 # This backup is held only at its connections, so it is the cheapest one.
 BACKUP = "pace: 1000000"
 
@@ -21,15 +23,18 @@ BACKUP = "pace: 1000000"
 def plan(*drills: str, **settings: str) -> str:
     """Returns a plan with a step for each drill, which is given by its fields."""
     return (HEAD + "".join(f'settings {{ name: "{name}" value: "{value}" }}\n' for name, value in settings.items())
-            + "".join(f"steps {{ salt: {salt} drill {{ {drill} }} }}\n" for salt, drill in enumerate(drills, 1)))
+            + "".join(f"steps {{ salt: {SALT} drill {{ {drill} }} }}\n" for drill in drills))
+
+
+ONE_BACKUP = plan(BACKUP)
 
 
 class Finding(NamedTuple):
     """What Holdfast has to say about a mistake."""
 
-    code: str
+    code: str | tuple[str, ...]  # There are several if even the written plan can end in several ways.
     sentence: str  # A pattern for the first sentence.
-    plan: str = plan(BACKUP)  # It shows the mistake in every run.
+    plan: str = ONE_BACKUP  # It shows the mistake in every run.
     searched: tuple[str, ...] = ()  # Random plans can meet a race or a fault in other ways, which have these codes.
 
 
@@ -59,7 +64,8 @@ def expect_finding(done: "subprocess.CompletedProcess[str]", finding: Finding, i
     print(f"{code}: {sentence}", flush=True)
     if is_search and code in finding.searched:
         return
-    if code != finding.code or not re.search(finding.sentence, sentence):
+    codes = (finding.code,) if isinstance(finding.code, str) else finding.code
+    if code not in codes or not re.search(finding.sentence, sentence):
         raise AssertionError(f"{finding.code} with {finding.sentence!r} is expected\n{done.stdout}")
 
 
@@ -91,6 +97,7 @@ def status_of(result: unittest.TestResult) -> int:
 
 def run_tests(tests: Mapping[str, Callable[[], None]]) -> int:
     """Runs each function as a test of that name, and returns the exit status."""
-    methods = {"test_" + name.replace("-", "_"): lambda _, test=test: test() for name, test in tests.items()}
-    cases = type("Cases", (unittest.TestCase,), {"__module__": "__main__", **methods})
+    methods: dict[str, object] = {
+        "test_" + name.replace("-", "_"): lambda _, test=test: test() for name, test in tests.items()}
+    cases = type("Cases", (unittest.TestCase,), methods | {"__module__": "__main__"})
     return status_of(unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(map(cases, methods))))

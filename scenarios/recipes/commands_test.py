@@ -11,16 +11,12 @@ import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "backups"))
+from verdicts import BACKUP, DISK, SANDBOX, need_abilities, need_system, plan, status_of  # noqa: E402
+
 HOLDFAST = str(Path(sys.argv.pop(1)).resolve())
-SKIPPED = 77
 SHIPPED = sorted(file.parent.name for file in HERE.glob("*/recipe.textproto"))
-POWER_AFTER_ARCHIVING = """format_version: 1 seed: 1 system: "postgres" clients: 1
-shape { nodes: 1 replication_factor: 1 tables: 1 tablets_per_table: 1 }
-settings { name: "FORMAT" value: "tar" } settings { name: "WAL_METHOD" value: "stream" }
-steps { salt: 1 drill { pace: 256 } }
-steps { salt: 2 drill { action: ARCHIVE } }
-steps { salt: 3 drill { action: ARCHIVE fault: POWER_AFTER in_repository: true } }
-"""
+POWER_AFTER_ARCHIVING = plan(BACKUP, "action: ARCHIVE", "action: ARCHIVE fault: POWER_AFTER", FORMAT="tar", WAL_METHOD="stream")
 
 
 class InFolder(unittest.TestCase):
@@ -98,8 +94,11 @@ class Folders(InFolder):
         self.assert_refused("mine/expire.*chmod", "run", "--recipe=mine")
 
 
-class Servers(InFolder):
-    """These need PostgreSQL, etcd, and /dev/fuse."""
+class Etcd(InFolder):
+    def setUp(self) -> None:
+        need_system(HOLDFAST, "etcd")
+        need_abilities(HOLDFAST, SANDBOX, DISK)
+        super().setUp()
 
     def test_a_missing_program_is_named(self) -> None:
         self.replace(self.copy("etcdctl") / "recipe.textproto", '"flock"', '"no-such-tool"')
@@ -120,19 +119,22 @@ class Servers(InFolder):
         points = ["--kind=process-death", "--samples=1", "--every=3", "--jobs=1"]
         self.assertIn("was killed", self.holdfast("enumerate", "--recipe=mine", *points, status=1))
 
+
+class Postgres(InFolder):
+    def setUp(self) -> None:
+        need_system(HOLDFAST, "postgres")
+        need_abilities(HOLDFAST, SANDBOX, DISK)
+        super().setUp()
+
     def test_a_bare_sync_makes_the_archive_durable(self) -> None:
         script = self.copy("pg_basebackup") / "archive-wal"
         (self.folder / "power.plan").write_text(POWER_AFTER_ARCHIVING)
-        run = ["run", "--recipe=mine", "--plan=power.plan", "--disk=xfs", "--repeat=0", "--no-minimize"]
+        run = ["run", "--recipe=mine", "--plan=power.plan", "--strict", "--disk=xfs", "--repeat=0", "--no-minimize"]
         script.write_text('#!/bin/sh\ncp "$1" "$2.new" && mv "$2.new" "$2" && sync\n')
         self.holdfast(*run)
         self.replace(script, " && sync", "")
-        self.assertIn("the power went", self.holdfast(*run, status=1))
+        self.assertRegex(self.holdfast(*run, status=1), r"the power went.*\ncode: restore\.latest-(is-wrong|lacks-commits)\n")
 
 
 if __name__ == "__main__":
-    if "Servers" in sys.argv and (not os.access("/dev/fuse", os.W_OK) or any(
-            subprocess.check_output([HOLDFAST, "systems", "missing", system]) for system in ("postgres", "etcd"))):
-        print("PostgreSQL, etcd or /dev/fuse is missing")
-        sys.exit(SKIPPED)
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

@@ -6,7 +6,6 @@ random plans, as in backups_test.py. The labels, right and wrong, are model-labe
 """
 import argparse
 import functools
-import os
 import re
 import sys
 from pathlib import Path
@@ -39,7 +38,8 @@ CASES = [
          mistake="The pipe hides a dump that has failed.",
          finding=Finding("backup.hides-failure", "exits with 0 although", plan(PLAIN, f"{PLAIN} fault: CUT at_permille: 500"))),
     Case("accounts-not-in-effect", "mariadb", sh(f"{DUMP} --all-databases{TO_GZIP}"), sh(LOAD_ALL), covers="server",
-         mistake="The server does not read the restored tables of privileges.", finding=Finding("restore.object-missing", "account")),
+         mistake="The server does not read the restored tables of privileges.",
+         finding=Finding("restore.object-differs", "account .* until FLUSH PRIVILEGES")),
     Case("copy-of-running-server", "mariadb", sh(COPY_OUT), sh(COPY_BACK), mistake="The files change while they are copied.",
          finding=Finding("restore.database-does-not-start", "does not start", searched=TORN),
          forced_save=sh(LIVE_COPY_OUT, after_changes('"$HOLDFAST_DIR/data/holdfast/kv.ibd"'), copy_again("holdfast/kv.ibd"))),
@@ -48,7 +48,7 @@ CASES = [
 
 def main() -> int:
     parser = argparse.ArgumentParser()
-    parser.add_argument("holdfast", type=os.path.abspath)
+    parser.add_argument("holdfast", type=lambda path: str(Path(path).resolve()))
     parser.add_argument("pattern", nargs="?", default="")
     parser.add_argument("--duration", default="")
     options = parser.parse_args()

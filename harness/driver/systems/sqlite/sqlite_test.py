@@ -77,17 +77,17 @@ SQLITE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000'"""
 REMOVE = STOP + '\nrm -f "$SQLITE_DATABASE"*'
 COPY_BACK = sh(REMOVE, 'cp "$HOLDFAST_BACKUP/db" "$SQLITE_DATABASE"')
 LOAD = sh('sqlite3 -bail "$SQLITE_DATABASE" <"$HOLDFAST_BACKUP/dump"')
-COPY_OUT = 'cp "$SQLITE_DATABASE" "$HOLDFAST_BACKUP/db"'
-CHECKPOINTS = after_changes('"$SQLITE_DATABASE"')
-# The second page of the file has the table accounts.
-COPY_ACCOUNTS = 'dd if="$SQLITE_DATABASE" of="$HOLDFAST_BACKUP/db" bs=4096 skip=1 seek=1 count=1 conv=notrunc'
+VACUUM_INTO = f"""{SQLITE} "VACUUM INTO '$HOLDFAST_BACKUP/db'" """
+# In this copy only the second page, which has the table accounts, is of a later moment. Its first two changes may come from
+# commits before the copy.
+READ_ACCOUNTS = 'dd if="$SQLITE_DATABASE" bs=4096 skip=1 count=1 status=none'
+TORN_COPY = sh(VACUUM_INTO, after_changes(f" <({READ_ACCOUNTS})", times=3), f'{READ_ACCOUNTS} of="$HOLDFAST_BACKUP/db" seek=1 conv=notrunc')
 CASES = [
     Case("backup", "sqlite", sh(f'{SQLITE} ".backup $HOLDFAST_BACKUP/db"'), sh(f'{SQLITE} ".restore $HOLDFAST_BACKUP/db"')),
-    Case("vacuum-into", "sqlite", sh(f"""{SQLITE} "VACUUM INTO '$HOLDFAST_BACKUP/db'" """), COPY_BACK),
-    Case("copy-of-open-file", "sqlite", sh(COPY_OUT), COPY_BACK,
+    Case("vacuum-into", "sqlite", sh(VACUUM_INTO), COPY_BACK),
+    Case("copy-of-open-file", "sqlite", sh('cp "$SQLITE_DATABASE" "$HOLDFAST_BACKUP/db"'), COPY_BACK,
          mistake="The latest commits are in the WAL, and a checkpoint may change the file meanwhile.",
-         finding=Finding("restore.mixed-moments", "older than the table accounts", searched=TORN),
-         forced_save=sh(CHECKPOINTS, COPY_OUT, CHECKPOINTS, COPY_ACCOUNTS)),
+         finding=Finding("restore.mixed-moments", "older than the table accounts", searched=TORN), forced_save=TORN_COPY),
     Case("dump-without-header", "sqlite", sh(f'{SQLITE} .dump >"$HOLDFAST_BACKUP/dump"'), LOAD,
          mistake="A dump lacks the numbers in the file's header.",
          finding=Finding("restore.object-differs", "user_version|application_id")),
@@ -134,7 +134,9 @@ class Faults(InFolder):
             f"steps {{ gap_us: 1000000 salt: {salt} fault {{ crash {{ {NODE} kind: POWER_LOSS restart_after_us: 100000 }} }} }}"
             + GET + PUT.format(salt) for salt in range(2, 5))
         self.run_plan(0, steps)
-        self.assertIn("\ncode: linearizability.row-missing\n", self.run_plan(1, steps, NEVER_SYNCS, "--no-minimize", "--repeat=0"))
+        # The row is missing if the first write is lost, and stale if a later one is.
+        self.assertRegex(self.run_plan(1, steps, NEVER_SYNCS, "--no-minimize", "--repeat=0"),
+                         r"\ncode: linearizability\.(row-missing|wrong-value)\n")
 
     def test_a_disk_fails_for_the_processes(self) -> None:
         verdicts.need_abilities(str(HOLDFAST), DISK)
@@ -156,7 +158,7 @@ class Conformance(InFolder):
 
 class Findings(InFolder):
     def test_a_wrong_restore_gets_a_script_and_keeps_its_backup(self) -> None:
-        self.run_plan(1, WORK, FORGETS_TRIGGERS, "--times=5", "--repeat=1", "--minimize-seconds=600")
+        self.run_plan(1, WORK, FORGETS_TRIGGERS, "--repeat=1", "--minimize-seconds=600")
         finding, = (self.folder / "out").iterdir()
         self.assertRegex(self.run_words(1, "bash", finding / "defect.sh"), r"(?s)< definition: s\d_g1.*DEFECT")
         self.assertIn("The defect did not show.", self.run_words(0, "bash", finding / "defect.sh", "--control"))
