@@ -85,6 +85,10 @@ std::string LastLine(const std::string& file) {
   return last;
 }
 
+absl::Status HasEnded(NodeId id, const std::string& log_file) {
+  return absl::UnavailableError(absl::StrCat("node ", id.value, " has ended: ", LastLine(log_file)));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Lock(const Paths& paths) {
@@ -225,6 +229,7 @@ absl::Status LocalCluster::StartNode(NodeId id) {
   fs::create_directories(NodeDir(id), error);
   if (error) return Failed(absl::StrCat("can't create ", NodeDir(id)), error);
   const auto process = SpawnServer({paths_.server_binary, Arguments(*node), LogFile(id)});
+  if (absl::IsAborted(process.status())) return HasEnded(id, LogFile(id));
   if (!process.ok()) return process.status();
   if (absl::Status status = WriteRecord(RecordFile(id), *process); !status.ok()) {
     // Without its record nobody could stop it later.
@@ -268,9 +273,7 @@ absl::Status LocalCluster::WaitUntilAnswers(const Node& node) const {
   while (std::chrono::steady_clock::now() < give_up) {
     status = CheckAnswer(node, RemoteClient::AskEach({Address(node)}, kAskTimeoutUs).front());
     // Looked at after the answer: another server may have given it while this one was ending.
-    if (!IsUp(node.id)) {
-      return absl::UnavailableError(absl::StrCat("node ", node.id.value, " has ended: ", LastLine(LogFile(node.id))));
-    }
+    if (!IsUp(node.id)) return HasEnded(node.id, LogFile(node.id));
     if (status.ok()) return status;
     std::this_thread::sleep_for(kPollInterval);
   }

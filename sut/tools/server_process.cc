@@ -123,7 +123,7 @@ absl::StatusOr<ServerProcess> SpawnServer(const SpawnOptions& options) {
   }
   const auto start_ticks = StartTicks(pid);
   std::string executable = Executable(pid);
-  if (!start_ticks || executable.empty()) return absl::UnavailableError(absl::StrCat(options.binary, " ended at once"));
+  if (!start_ticks || executable.empty()) return absl::AbortedError(absl::StrCat(options.binary, " ended at once"));
   return ServerProcess{pid, *start_ticks, std::move(executable)};
 }
 

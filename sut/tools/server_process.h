@@ -31,6 +31,7 @@ struct SpawnOptions {
   std::string log_file;                // takes stdout and stderr, appended
 };
 // Starts a server in a session of its own. It inherits nothing but the log.
+// Aborted if the program has ended before it could be recorded.
 absl::StatusOr<ServerProcess> SpawnServer(const SpawnOptions& options);
 
 bool IsRunning(const ServerProcess& process);
