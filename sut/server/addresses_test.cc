@@ -2,8 +2,10 @@
 
 #include <grpc/grpc.h>
 
+#include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sut/server/testing/test_servers.h"
 
 namespace sut {
 namespace {
@@ -31,7 +33,7 @@ TEST(AddressesTest, IdsAreSortedAndUnique) {
 
 // A thread of gRPC's that is on its way out of the last call's end still needs it.
 TEST(GrpcLifetimeTest, GrpcOutlivesItsLastChannel) {
-  MakeChannel("127.0.0.1:1").reset();
+  MakeChannel(absl::StrCat("127.0.0.1:", FreePort())).reset();
   EXPECT_NE(grpc_is_initialized(), 0);
 }
 

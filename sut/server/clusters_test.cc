@@ -5,13 +5,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "rocksdb/env.h"
 #include "sut/server/stranger.h"
@@ -26,8 +25,6 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-constexpr auto kLookEvery = std::chrono::milliseconds(50);
-
 ClusterId ClusterIn(const std::string& directory) {
   StorageSeam disk;
   disk.env = rocksdb::Env::Default();
@@ -38,12 +35,8 @@ ClusterId ClusterIn(const std::string& directory) {
 
 // The id, once there is one.
 ClusterId AwaitCluster(const std::string& directory) {
-  ClusterId id;
-  for (int attempt = 0; attempt < 400 && id.is_nil(); ++attempt) {
-    std::this_thread::sleep_for(kLookEvery);
-    id = ClusterIn(directory);
-  }
-  return id;
+  EXPECT_TRUE(Await([&] { return !ClusterIn(directory).is_nil(); })) << directory;
+  return ClusterIn(directory);
 }
 
 absl::Status CreateKeyspace(RemoteClient& client, const std::string& name, int64_t timeout_us) {
@@ -81,6 +74,7 @@ TEST_F(ClustersTest, ServersOfAnotherClusterAtThePeersPortsAreNoMembers) {
     servers_->Kill(NodeId{node});
     servers_->Start(NodeId{node}, {.data_dir = others.data_dir()});
   }
+  ASSERT_TRUE(Await([&] { return absl::StrContains(servers_->Log(NodeId{1}), Hex(theirs)); }));
   EXPECT_FALSE(CreateKeyspace(*client_, "lost", 5'000'000).ok());
   // Each side says so, once for each peer and not for each message.
   const std::string log = servers_->Log(NodeId{1});
@@ -170,9 +164,10 @@ TEST_F(ClustersTest, ThePageShowsTheNodesWithoutAMajority) {
   EXPECT_THAT(get("/tables.json"), HasSubstr("\"created\": \"20"));
   servers_->Kill(NodeId{2});
   servers_->Kill(NodeId{3});
-  const auto begin = std::chrono::steady_clock::now();
+  // The page shows such a view. It must not wait for the catalogue, or else this call would hang for a day.
+  constexpr int64_t kDayUs = 86'400'000'000;
+  EXPECT_THAT(std::string(client_->View(kDayUs).status().message()), HasSubstr("No majority"));
   const std::string page = get("/tables");
-  EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(5));
   EXPECT_THAT(page, AllOf(HasSubstr("HTTP/1.1 200"), HasSubstr("<h2>Nodes"), HasSubstr("No majority: 2 of the 3 nodes"),
                           HasSubstr(servers_->Address(NodeId{1})), HasSubstr(servers_->Address(NodeId{2})),
                           HasSubstr(servers_->Address(NodeId{3}))));

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "sut/server/testing/test_peer.h"
+#include "sut/server/testing/test_servers.h"
 
 namespace sut {
 namespace {
@@ -37,8 +38,8 @@ TEST(PeerLinkTest, AStreamWithoutAHelloIsOpenedAnew) {
 }
 
 TEST(PeerLinkTest, APeerThatComesBackIsFoundAgain) {
-  auto peer = std::make_unique<TestPeer>(TestPeer::Options{});
-  const int port = peer->port();
+  const int port = FreePort();
+  auto peer = std::make_unique<TestPeer>(TestPeer::Options{.port = port});
   TestLink link(port, kLongUs);
   ASSERT_TRUE(Await([&] { return link.connected(); }));
   peer.reset();
@@ -48,11 +49,18 @@ TEST(PeerLinkTest, APeerThatComesBackIsFoundAgain) {
   EXPECT_TRUE(Await([&] { return link.connected(); }));
 }
 
+// Sends an envelope after a stream has ended, and waits until one that was opened later has ended too.
+void SendBetweenStreams(TestLink& link, const TestPeer& peer) {
+  ASSERT_TRUE(Await([&] { return peer.streams() >= 2; }));
+  link.Send("envelope");
+  const int streams = peer.streams();
+  ASSERT_TRUE(Await([&] { return peer.streams() >= streams + 2; }));
+}
+
 TEST(PeerLinkTest, AnotherNodeAtThePeersAddressIsNotTalkedTo) {
   TestPeer peer({.says_node = 3});
   TestLink link(peer.port(), kLongUs);
-  ASSERT_TRUE(Await([&] { return peer.streams() >= 2; }));
-  link.Send("envelope");
+  SendBetweenStreams(link, peer);
   EXPECT_THAT(link.last_error(), testing::ContainsRegex("node 3 of cluster .* answers at the address of node 2"));
   EXPECT_EQ(peer.received(), 0);
 }
@@ -61,8 +69,7 @@ TEST(PeerLinkTest, ANodeOfAnotherClusterIsNotTalkedTo) {
   const ClusterId other{2, 2};
   TestPeer peer({.says_cluster = other});
   TestLink link(peer.port(), kLongUs);
-  ASSERT_TRUE(Await([&] { return peer.streams() >= 2; }));
-  link.Send("envelope");
+  SendBetweenStreams(link, peer);
   EXPECT_THAT(link.last_error(), testing::AllOf(testing::HasSubstr(Hex(other)), testing::HasSubstr(Hex(kTestCluster))));
   EXPECT_EQ(peer.received(), 0);
 }

@@ -7,8 +7,11 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <filesystem>
+#include <future>
 #include <map>
 #include <set>
 #include <string>
@@ -17,6 +20,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "sut/server/grpc_front.h"
 #include "sut/server/stranger.h"
 #include "sut/server/testing/server_fixture.h"
 
@@ -30,19 +34,16 @@ ino_t InodeOf(const fs::path& path) {
   return stat(path.c_str(), &info) == 0 ? info.st_ino : 0;
 }
 
-bool AwaitDirectory(const fs::path& directory) {
-  for (int attempt = 0; attempt < 200 && !fs::exists(directory); ++attempt) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  }
-  return fs::exists(directory);
-}
-
 std::set<ino_t> TableFileInodes(const fs::path& directory) {
   std::set<ino_t> inodes;
   for (const auto& entry : fs::recursive_directory_iterator(directory)) {
     if (entry.path().extension() == ".sst") inodes.insert(InodeOf(entry.path()));
   }
   return inodes;
+}
+
+auto SaysThatNothingIsKnown() {
+  return ::testing::AnyOf(grpc::StatusCode::UNKNOWN, grpc::StatusCode::UNAVAILABLE, grpc::StatusCode::CANCELLED);
 }
 
 TEST_F(ServerTest, ARestoreBringsDeletedRowsBackAndSnapshotsAreHardLinks) {
@@ -57,7 +58,7 @@ TEST_F(ServerTest, ARestoreBringsDeletedRowsBackAndSnapshotsAreHardLinks) {
           absl::StrCat(servers_->TableDirectory(node, table_), "/tablet-", Hex(tablet.target.tablet));
       const fs::path directory = absl::StrCat(base, ".snapshots/", Hex(snapshot));
       // COMPLETE is the leaders' word; the other replicas apply the same entry, a little later.
-      ASSERT_TRUE(AwaitDirectory(directory)) << directory;
+      ASSERT_TRUE(Await([&] { return fs::exists(directory); })) << directory;
       const std::set<ino_t> live = TableFileInodes(base);
       const std::set<ino_t> linked = TableFileInodes(directory);
       EXPECT_FALSE(linked.empty());
@@ -107,6 +108,13 @@ TEST_F(ServerTest, AFollowerThatTheLogCannotServeIsInstalled) {
   const NodeId away{3};
   servers_->Kill(away);
   for (int round = 0; round < 8; ++round) PutRows(0, kRows);
+  // A log is cut only after a flush.
+  for (const NodeId node : {NodeId{1}, NodeId{2}}) {
+    ASSERT_TRUE(Await([&] {
+      const auto status = client_->GetStatus(node, kTimeoutUs);
+      return status.ok() && std::ranges::none_of(status->replicas(), &proto::NodeStatus::Replica::maintaining);
+    }));
+  }
   servers_->Start(away);
   const auto caught_up = [&] {
     const auto view = client_->View(kTimeoutUs);
@@ -121,12 +129,7 @@ TEST_F(ServerTest, AFollowerThatTheLogCannotServeIsInstalled) {
     }
     return true;
   };
-  bool done = false;
-  for (int attempt = 0; attempt < 200 && !done; ++attempt) {
-    done = caught_up();
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
-  EXPECT_TRUE(done);
+  EXPECT_TRUE(Await(caught_up));
   // An install brings a new generation of the store; replaying the log would not.
   for (const RoutingTable::Tablet& tablet : routing_.Find(table_)->tablets) {
     EXPECT_TRUE(
@@ -151,9 +154,15 @@ TEST_F(ServerTest, AServerWhoseDiskIsFullStopsAndKeepsWhatItAcknowledged) {
     mutation->set_key(Key(i));
     mutation->set_value(std::string(20'000, 'v'));
     const CallTarget target = *routing_.Route(table_, Key(i));
-    if (client_->Call(target, std::move(request), 3'000'000).outcome != Outcome::kOk) break;
+    const auto settled = std::make_shared<std::promise<Outcome>>();
+    std::future<Outcome> outcome = settled->get_future();
+    client_->CallAsync(target, std::move(request), kTimeoutUs,
+                       [settled](const CallResult& result) { settled->set_value(result.outcome); });
+    ASSERT_TRUE(Await([&] { return IsReady(outcome) || servers_->HasEnded(NodeId{1}); }));
+    if (!IsReady(outcome) || outcome.get() != Outcome::kOk) break;
     acknowledged[Key(i)] = std::string(20'000, 'v');
   }
+  client_.reset();
   EXPECT_GT(acknowledged.size(), 10u);
   EXPECT_LT(acknowledged.size(), 1000u);
   EXPECT_EQ(servers_->AwaitEnd(NodeId{1}), Server::kFatalExit);
@@ -174,16 +183,91 @@ TEST_F(ServerTest, AStopEndsTheOpenCallsAndThenTheServer) {
   ASSERT_FALSE(leader.is_none());
   const auto stub = proto::NodeService::NewStub(MakeChannel(servers_->Address(leader)));
   const proto::Request request = FirstPut(0);
-  grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
-  proto::Reply reply;
-  grpc::Status status;
-  std::thread caller([&] { status = stub->Call(&context, request, &reply); });
+  const auto put = [&stub](const proto::Request& one, std::chrono::milliseconds timeout) {
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + timeout);
+    proto::Reply reply;
+    return stub->Call(&context, one, &reply).error_code();
+  };
+  const auto log_end = [&] {
+    uint64_t index = 0;
+    const auto status = client_->GetStatus(leader, kTimeoutUs);
+    EXPECT_TRUE(status.ok()) << status.status();
+    if (!status.ok()) return index;
+    for (const auto& replica : status->replicas()) {
+      if (replica.tablet() == request.tablet()) index = replica.last().index();
+    }
+    return index;
+  };
+  const uint64_t end_before = log_end();
+  auto code = std::async(std::launch::async, put, request, std::chrono::minutes(5));
+  ASSERT_TRUE(Await([&] { return log_end() > end_before || IsReady(code); }));
+  const bool is_open = log_end() > end_before;
+  // The caller of a second put gives up, which must not hold up the stop either.
+  EXPECT_NE(put(FirstPut(0), std::chrono::milliseconds(100)), grpc::StatusCode::OK);
+  EXPECT_EQ(IsReady(code), !is_open);
   EXPECT_EQ(servers_->Terminate(leader), 0);
-  caller.join();
-  EXPECT_THAT(status.error_code(), ::testing::AnyOf(grpc::StatusCode::UNKNOWN, grpc::StatusCode::UNAVAILABLE,
-                                                    grpc::StatusCode::CANCELLED, grpc::StatusCode::FAILED_PRECONDITION))
-      << status.error_message();
+  if (is_open) {
+    EXPECT_THAT(code.get(), SaysThatNothingIsKnown());
+  } else {
+    // The leader has missed its majority and stepped down before the put came. GrpcFrontTest has no such race.
+    EXPECT_EQ(code.get(), grpc::StatusCode::FAILED_PRECONDITION);
+  }
+}
+
+// --- Calls that the node never answers -------------------------------------------------------------------------------
+
+// The front of a server in this process, before a node that takes calls and keeps them open.
+class GrpcFrontTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    auto front = GrpcFront::Start(
+        {.self = NodeId{1}, .listen = address_, .peers = {{NodeId{1}, address_}}, .identity = &identity_},
+        {.receive = {}, .call = [this](const proto::Request&, auto) { ++calls_; }, .status = {}}, &loop_);
+    ASSERT_TRUE(front.ok()) << front.status();
+    front_ = *std::move(front);
+    thread_ = std::thread([this] { loop_.Run(); });
+  }
+  void TearDown() override {
+    if (!stopped_ && front_ != nullptr) Stop();
+    loop_.Stop();
+    if (thread_.joinable()) thread_.join();
+  }
+  void Stop() {
+    stopped_ = true;
+    front_->Stop();
+  }
+  grpc::StatusCode Call(std::chrono::milliseconds timeout) {
+    proto::Request request;
+    request.mutable_list_tables();
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + timeout);
+    proto::Reply reply;
+    return proto::NodeService::NewStub(MakeChannel(address_))->Call(&context, request, &reply).error_code();
+  }
+
+  const std::string address_ = absl::StrCat("127.0.0.1:", FreePort());
+  ClusterIdentity identity_{NodeId{1}};
+  EventLoop loop_;
+  std::atomic<int> calls_ = 0;
+  bool stopped_ = false;
+  std::unique_ptr<GrpcFront> front_;
+  std::thread thread_;
+};
+
+TEST_F(GrpcFrontTest, AStopEndsAnOpenCall) {
+  auto code = std::async(std::launch::async, [this] { return Call(std::chrono::minutes(5)); });
+  ASSERT_TRUE(Await([&] { return calls_ == 1; }));
+  EXPECT_FALSE(IsReady(code));
+  Stop();
+  EXPECT_THAT(code.get(), SaysThatNothingIsKnown());
+}
+
+// The server's own bound on a call would end it with UNKNOWN.
+TEST_F(GrpcFrontTest, TheDeadlineOfTheClientEndsAnOpenCall) {
+  const auto begin = std::chrono::steady_clock::now();
+  EXPECT_EQ(Call(std::chrono::milliseconds(400)), grpc::StatusCode::DEADLINE_EXCEEDED);
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(390));
 }
 
 // --- The web page and the options ------------------------------------------------------------------------------------

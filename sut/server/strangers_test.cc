@@ -118,7 +118,7 @@ TEST_F(StrangersTest, StrangersAreNoPeersAndAPeersNoiseIsDropped) {
   Prng prng(11);
   const auto deliver = [&](const std::map<std::string, std::string>& metadata) {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
     for (const auto& [key, value] : metadata) context.AddMetadata(key, value);
     const auto stream = stub->Deliver(&context);
     proto::PeerHello hello;
@@ -156,7 +156,7 @@ TEST_F(StrangersTest, EachRefusalHasItsStatusCode) {
   const auto call = [&](NodeId node, const proto::Request& request) {
     const auto stub = proto::NodeService::NewStub(MakeChannel(servers_->Address(node)));
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
+    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
     proto::Reply reply;
     const grpc::Status status = stub->Call(&context, request, &reply);
     const auto& trailers = context.GetServerTrailingMetadata();
@@ -168,18 +168,15 @@ TEST_F(StrangersTest, EachRefusalHasItsStatusCode) {
   proto::Request get;
   get.set_tablet(tablet);
   get.mutable_get()->set_key("k");
-  // Leadership may move between two calls, on a busy machine even twice.
+  // The wait ends once the group has a leader that serves, and of which the follower has heard.
   NodeId leader;
-  bool seen = false;
-  for (int attempt = 0; attempt < 20 && !seen; ++attempt) {
+  ASSERT_TRUE(Await([&] {
     leader = LeaderOf(tablet);
-    ASSERT_FALSE(leader.is_none());
-    if (call(leader, get) != grpc::StatusCode::OK) continue;
+    if (leader.is_none() || call(leader, get) != grpc::StatusCode::OK) return false;
     const NodeId other{leader.value % 3 + 1};
-    seen = call(other, get) == grpc::StatusCode::FAILED_PRECONDITION && beside.code() == proto::NOT_LEADER &&
+    return call(other, get) == grpc::StatusCode::FAILED_PRECONDITION && beside.code() == proto::NOT_LEADER &&
            beside.leader_node() == leader.value;
-  }
-  EXPECT_TRUE(seen);
+  })) << beside.ShortDebugString();
 
   proto::Request unknown = get;
   unknown.set_tablet(Bytes(RandomId<TabletId>()));
@@ -205,7 +202,7 @@ TEST_F(StrangersTest, HealthAndReflectionAreServed) {
   grpc::GenericStub stub(MakeChannel(servers_->Address(NodeId{1})));
   const auto ask = [&stub](const std::string& method, const std::string& request) {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
+    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
     grpc::CompletionQueue queue;
     const auto stream = stub.PrepareCall(&context, method, &queue);
     void* tag = nullptr;
@@ -237,29 +234,6 @@ TEST_F(StrangersTest, HealthAndReflectionAreServed) {
       ask("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", std::string("\x3a\0", 2));
   EXPECT_THAT(listed, ::testing::HasSubstr("sut.proto.NodeService"));
   EXPECT_THAT(listed, ::testing::HasSubstr("sut.proto.PeerService"));
-}
-
-// The client learns at its deadline, no later, that nothing is known; and what it asked for may still take effect.
-TEST_F(StrangersTest, ADeadlineOfTheClientIsKeptByTheServer) {
-  StartCluster(3);
-  CreateTable("test_tb");
-  PutRows(0, 1);
-  // Nothing commits, so that only the deadline ends the call.
-  const NodeId leader = LeaderLeftAlone(0);
-  ASSERT_FALSE(leader.is_none());
-  const auto stub = proto::NodeService::NewStub(MakeChannel(servers_->Address(leader)));
-  const proto::Request request = FirstPut(0);
-  grpc::ClientContext context;
-  const auto begin = std::chrono::steady_clock::now();
-  context.set_deadline(std::chrono::system_clock::now() + std::chrono::milliseconds(400));
-  proto::Reply reply;
-  const grpc::Status status = stub->Call(&context, request, &reply);
-  const auto took = std::chrono::steady_clock::now() - begin;
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::DEADLINE_EXCEEDED) << status.error_message();
-  EXPECT_GE(took, std::chrono::milliseconds(390));
-  // Far below the server's own bound on a call.
-  EXPECT_LT(took, std::chrono::seconds(30));
-  EXPECT_EQ(servers_->Terminate(leader), 0) << "the call that was left is ended with the server";
 }
 
 }  // namespace

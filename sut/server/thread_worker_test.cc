@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <thread>
@@ -75,8 +76,13 @@ TEST(ThreadWorkerTest, StopWaitsForTheJobThatRunsAndTakesNoMore) {
   worker.Run(
       {}, [&] { ++finished; }, [] {});
   started.get_future().wait();
-  std::thread releaser([&] { go_on.set_value(); });
+  std::promise<void> stopped;
+  std::thread releaser([&, returned = stopped.get_future()] {
+    EXPECT_EQ(returned.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout) << "Stop did not wait";
+    go_on.set_value();
+  });
   worker.Stop();
+  stopped.set_value();
   releaser.join();
   EXPECT_GE(finished, 1);
   const int after_stop = finished;
@@ -96,8 +102,10 @@ TEST(EventLoopTest, TimersRunInTheOrderOfTheirTimesAndTheClockNeverGoesBack) {
     if (order.size() == 3) loop.Stop();
   };
   const int64_t begun_us = loop.NowUs();
-  loop.After(20'000, [&] { note(2); });
+  // The others overtake the first timer, however long this thread is held up between these lines.
+  loop.After(3'600'000'000, [&] { note(3); });
   loop.After(1'000, [&] { note(1); });
+  loop.After(20'000, [&] { note(2); });
   loop.Post([&] { note(0); });
   loop.Run();
   EXPECT_THAT(order, ::testing::ElementsAre(0, 1, 2));

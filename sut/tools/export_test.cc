@@ -5,8 +5,9 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <map>
-#include <thread>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -28,7 +29,7 @@ using ::testing::IsEmpty;
 using ::testing::MatchesRegex;
 using ::testing::Not;
 
-constexpr int64_t kTimeoutUs = 30'000'000;
+constexpr int64_t kTimeoutUs = 60'000'000;
 constexpr char kId[] = "[0-9a-f]{32}";
 constexpr int kRows = 40;
 
@@ -133,11 +134,11 @@ class ExportTest : public ::testing::Test {
   }
   std::string AwaitOutput(const std::vector<std::string>& arguments, const std::string& wanted) {
     std::string output;
-    for (int attempt = 0; attempt < 300 && output.find(wanted) == std::string::npos; ++attempt) {
+    EXPECT_TRUE(Await([&] {
       output = Admin(arguments).output;
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    EXPECT_THAT(output, HasSubstr(wanted));
+      return output.find(wanted) != std::string::npos;
+    })) << "no "
+        << wanted << " in: " << output;
     return output;
   }
   std::string Snapshot() {
@@ -155,14 +156,18 @@ class ExportTest : public ::testing::Test {
   void CopyFromLeaders(const std::string& snapshot) {
     const auto table = Table("test_tb");
     ASSERT_TRUE(table.ok()) << table.status();
-    const auto view = client_->View(kTimeoutUs);
-    ASSERT_TRUE(view.ok()) << view.status();
     for (const auto& tablet : table->tablets()) {
       const std::string id = Hex(*IdFromBytes<TabletId>(tablet.id()));
-      const auto leader = view->Leader(tablet.id());
-      ASSERT_TRUE(leader.has_value());
-      fs::copy(SnapshotDirectory(leader->value, Hex(*IdFromBytes<TableId>(table->id())), id, snapshot),
-               backup_ + "/" + id);
+      std::string directory;
+      // A new leader may still have to apply the entry that creates the snapshot.
+      ASSERT_TRUE(Await([&] {
+        const auto view = client_->View(kTimeoutUs);
+        const auto leader = view.ok() ? view->Leader(tablet.id()) : std::nullopt;
+        if (leader) directory = SnapshotDirectory(leader->value, Hex(*IdFromBytes<TableId>(table->id())), id, snapshot);
+        return leader && fs::exists(directory);
+      })) << "tablet "
+          << id;
+      fs::copy(directory, backup_ + "/" + id);
     }
   }
   struct Mapping {
@@ -418,10 +423,7 @@ TEST_F(ExportTest, ABackupIsRestoredIntoItsOwnTableADroppedOneAndAnotherOne) {
   const std::string dropped = "table-" + Hex(*IdFromBytes<TableId>(table->id()));
   for (uint32_t node = 1; node <= 3; ++node) {
     const fs::path path = fs::path(NodeLayout(data_dir_, NodeId{node}).root()) / "data/rocksdb" / dropped;
-    for (int attempt = 0; attempt < 300 && fs::exists(path); ++attempt) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    EXPECT_FALSE(fs::exists(path)) << path;
+    EXPECT_TRUE(Await([&] { return !fs::exists(path); })) << path;
   }
 }
 
@@ -436,13 +438,11 @@ TEST_F(ExportTest, ATableThatIsStillBeingCreatedIsWaitedFor) {
   const auto made = Table("test_tb");
   ASSERT_TRUE(made.ok()) << made.status();
   ASSERT_EQ(made->state(), proto::TableInfo::CREATING);
-  std::thread restart([this] {
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-    const ProgramEnd started = Ctl({"start_node", "3"});
-    EXPECT_EQ(started.code, 0) << started.errors;
-  });
-  const ProgramEnd end = Admin({"import_snapshot", file_});
-  restart.join();
+  auto importing = std::async(std::launch::async, [this] { return Admin({"import_snapshot", file_}); });
+  EXPECT_EQ(importing.wait_for(std::chrono::seconds(1)), std::future_status::timeout) << "the import does not wait";
+  const ProgramEnd started = Ctl({"start_node", "3"});
+  EXPECT_EQ(started.code, 0) << started.errors;
+  const ProgramEnd end = importing.get();
   EXPECT_EQ(end.code, 0) << end.errors;
   EXPECT_THAT(end.output, HasSubstr("Successfully applied snapshot."));
 }

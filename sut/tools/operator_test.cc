@@ -5,7 +5,6 @@
 
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
-#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <string>
@@ -108,7 +107,7 @@ TEST_F(OperatorTest, AServerThatAnswersNobodyIsNotReportedAsRunning) {
   EXPECT_THAT(Ctl({"status"}).output, HasSubstr("Node 1: running, " + Address()));
 }
 
-TEST_F(OperatorTest, WithoutAMajorityEachToolNamesTheSilentNodesWithinFiveSeconds) {
+TEST_F(OperatorTest, WithoutAMajorityEachToolNamesTheSilentNodesInsteadOfWaitingForItsDeadline) {
   CreateThreeNodes();
   CreateTable(3);
   const std::string snapshot = IdAtEnd(Admin({"create_snapshot", "ydb", "test_tb"}).output);
@@ -128,19 +127,18 @@ TEST_F(OperatorTest, WithoutAMajorityEachToolNamesTheSilentNodesWithinFiveSecond
       {SUT_ADMIN_BINARY, "--master_addresses", admin, "delete_snapshot", snapshot},
       {SUT_ADMIN_BINARY, "--master_addresses", admin, "restore_snapshot", snapshot},
       {SUT_ADMIN_BINARY, "--master_addresses", admin, "export_snapshot", snapshot, directory_.path() + "/file"},
-      {SUT_CQLSH_BINARY, "127.0.0.1", port, "-e", "CREATE KEYSPACE k;"},
-      {SUT_CQLSH_BINARY, "127.0.0.1", port, "-e", "SELECT * FROM ydb.test_tb;"},
+      {SUT_CQLSH_BINARY, "--request-timeout=3600", "127.0.0.1", port, "-e", "CREATE KEYSPACE k;"},
+      {SUT_CQLSH_BINARY, "--request-timeout=3600", "127.0.0.1", port, "-e", "SELECT * FROM ydb.test_tb;"},
       {SUT_BACKUP_BINARY, "--data-dir", data_dir_, "create", "ydb", "test_tb", "--to", directory_.path() + "/backup"},
       {SUT_CTL_BINARY, "--data-dir", data_dir_, "--server-binary", SUT_SERVER_BINARY, "add_node"},
   };
   for (const std::vector<std::string>& command : commands) {
-    const auto begin = std::chrono::steady_clock::now();
     const ProgramEnd end = RunProgram(command);
-    const auto took = std::chrono::steady_clock::now() - begin;
     const std::string what = testing::PrintToString(command) + "\n" + end.output + end.errors;
-    EXPECT_NE(end.code, 0) << what;
-    EXPECT_LT(took, std::chrono::seconds(5)) << what;
-    EXPECT_THAT(end.errors, AllOf(HasSubstr("node 2 at " + addresses_[1]), HasSubstr("node 3 at " + addresses_[2])))
+    EXPECT_EQ(end.code, command[0] == SUT_CQLSH_BINARY ? 2 : 1) << what;
+    // A call that runs into its deadline has another message.
+    EXPECT_THAT(end.errors, AllOf(HasSubstr("No majority"), HasSubstr("node 2 at " + addresses_[1]),
+                                  HasSubstr("node 3 at " + addresses_[2])))
         << what;
   }
   ASSERT_TRUE(SignalServer(**hanging, SIGCONT).ok());

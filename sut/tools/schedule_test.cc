@@ -22,8 +22,8 @@ class ScheduleCommandsTest : public ToolsTest {
  protected:
   ProgramEnd Cql(const std::string& statements) {
     const size_t colon = addresses_[0].rfind(':');
-    return RunProgram(
-        {SUT_CQLSH_BINARY, addresses_[0].substr(0, colon), addresses_[0].substr(colon + 1), "-e", statements});
+    return RunProgram({SUT_CQLSH_BINARY, "--request-timeout=60", "--connect-timeout=60", addresses_[0].substr(0, colon),
+                       addresses_[0].substr(colon + 1), "-e", statements});
   }
   // Returns a moment that is certainly between what came before and what comes next.
   static std::string Moment() {

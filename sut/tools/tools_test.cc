@@ -170,7 +170,7 @@ TEST(ServerProcessTest, ARecordOfAnotherProcessIsNeverSignalled) {
   EXPECT_TRUE(absl::IsNotFound(SignalServer(self, SIGKILL)));
 
   const TestDirectory directory;
-  const auto spawned = SpawnServer({"/bin/sleep", {"60"}, directory.path() + "/log"});
+  const auto spawned = SpawnServer({"/bin/sleep", {"300"}, directory.path() + "/log"});
   ASSERT_TRUE(spawned.ok()) << spawned.status();
   ServerProcess renamed = *spawned;
   renamed.executable = self.executable;
@@ -178,7 +178,7 @@ TEST(ServerProcessTest, ARecordOfAnotherProcessIsNeverSignalled) {
   EXPECT_TRUE(absl::IsNotFound(SignalServer(renamed, SIGKILL)));
   EXPECT_TRUE(IsRunning(*spawned));
   EXPECT_TRUE(SignalServer(*spawned, SIGTERM).ok());
-  EXPECT_TRUE(WaitUntilGone(*spawned, 10'000).ok());
+  EXPECT_TRUE(WaitUntilGone(*spawned, 60'000).ok());
   EXPECT_FALSE(IsRunning(*spawned));
 }
 

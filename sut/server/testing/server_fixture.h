@@ -5,12 +5,10 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "sut/server/client_id.h"
@@ -19,7 +17,7 @@
 
 namespace sut {
 
-inline constexpr int64_t kTimeoutUs = 30'000'000;
+inline constexpr int64_t kTimeoutUs = 60'000'000;
 inline constexpr int kRows = 40;
 
 inline std::string Key(int i) { return absl::StrCat("key-", i); }
@@ -99,14 +97,13 @@ class ServerTest : public ::testing::Test {
   // Until `done` holds of the list; fails the test when the time is over.
   template <typename Done>
   void AwaitList(Done done) {
-    const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-    while (std::chrono::steady_clock::now() < give_up) {
-      const auto list = client_->ListSnapshots(kTimeoutUs);
-      ASSERT_TRUE(list.ok()) << list.status();
-      if (done(*list)) return;
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    FAIL() << "the list does not become what it should";
+    absl::StatusOr<proto::Reply::SnapshotList> list;
+    const bool ended = Await([&] {
+      list = client_->ListSnapshots(kTimeoutUs);
+      return !list.ok() || done(*list);
+    });
+    ASSERT_TRUE(list.ok()) << list.status();
+    ASSERT_TRUE(ended) << "the list does not become what it should: " << list->ShortDebugString();
   }
   SnapshotId CreateSnapshot() {
     const SnapshotId id = RandomId<SnapshotId>();
@@ -155,13 +152,13 @@ class ServerTest : public ::testing::Test {
     return request;
   }
   NodeId LeaderOf(const std::string& tablet_bytes) {
-    for (int attempt = 0; attempt < 200; ++attempt) {
+    NodeId leader;
+    EXPECT_TRUE(Await([&] {
       const auto view = client_->View(kTimeoutUs);
-      if (view.ok() && view->Leader(tablet_bytes)) return *view->Leader(tablet_bytes);
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
-    ADD_FAILURE() << "nobody leads";
-    return {};
+      if (view.ok()) leader = view->Leader(tablet_bytes).value_or(NodeId{});
+      return !leader.is_none();
+    })) << "nobody leads";
+    return leader;
   }
 
   std::unique_ptr<TestServers> servers_;

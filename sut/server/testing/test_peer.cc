@@ -9,21 +9,6 @@
 #include "absl/strings/str_cat.h"
 
 namespace sut {
-namespace {
-
-constexpr auto kPatience = std::chrono::seconds(60);
-constexpr auto kLookEvery = std::chrono::milliseconds(5);
-
-}  // namespace
-
-bool Await(const std::function<bool()>& reached) {
-  const auto give_up = std::chrono::steady_clock::now() + kPatience;
-  while (!reached()) {
-    if (std::chrono::steady_clock::now() > give_up) return false;
-    std::this_thread::sleep_for(kLookEvery);
-  }
-  return true;
-}
 
 // Owns itself until OnDone.
 class TestPeer::Stream final : public grpc::ServerBidiReactor<proto::PeerFrame, proto::PeerHello> {

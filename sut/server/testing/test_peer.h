@@ -18,11 +18,9 @@
 #include "sut/proto/services.grpc.pb.h"
 #include "sut/server/event_loop.h"
 #include "sut/server/peer_link.h"
+#include "sut/server/testing/await.h"
 
 namespace sut {
-
-// Returns whether `reached` becomes true, within a generous time.
-bool Await(const std::function<bool()>& reached);
 
 // The one that a TestLink belongs to.
 inline constexpr ClusterId kTestCluster{1, 1};

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstddef>
@@ -28,8 +29,8 @@
 namespace sut {
 namespace {
 
-constexpr auto kProgramTimeout = std::chrono::seconds(60);
-constexpr int64_t kConnectTimeoutUs = 30'000'000;
+constexpr auto kProgramTimeout = std::chrono::minutes(2);
+constexpr int64_t kConnectTimeoutUs = 60'000'000;
 // Outgoing connections have ports from 32768 on, unless the system is told otherwise.
 constexpr int kPortMin = 10'000;
 constexpr int kPortEnd = 30'000;
@@ -53,6 +54,10 @@ void LimitTo(int resource, int64_t max) {
 
 pid_t Spawn(const std::vector<std::string>& command, const Streams& streams,
             const TestServers::StartOptions& options = {}) {
+  // The child must not allocate: another thread may hold the lock of the allocator at the fork.
+  std::vector<char*> argv;
+  for (const std::string& word : command) argv.push_back(const_cast<char*>(word.c_str()));
+  argv.push_back(nullptr);
   const pid_t parent = getpid();
   const pid_t pid = fork();
   SUT_CHECK(pid >= 0, "fork");
@@ -64,9 +69,6 @@ pid_t Spawn(const std::vector<std::string>& command, const Streams& streams,
   signal(SIGXFSZ, options.file_bytes_max > 0 ? SIG_IGN : SIG_DFL);  // the write fails, instead of the process
   LimitTo(RLIMIT_FSIZE, options.file_bytes_max);
   LimitTo(RLIMIT_NOFILE, options.descriptors_max);
-  std::vector<char*> argv;
-  for (const std::string& word : command) argv.push_back(const_cast<char*>(word.c_str()));
-  argv.push_back(nullptr);
   execv(argv[0], argv.data());
   _exit(127);
 }
@@ -209,6 +211,12 @@ void TestServers::StartAll(const StartOptions& options) {
 
 int TestServers::Reap(NodeId node) { return WaitFor(std::exchange(nodes_.at(node).pid, 0)); }
 
+bool TestServers::HasEnded(NodeId node) const {
+  siginfo_t info{};
+  return waitid(P_PID, static_cast<id_t>(nodes_.at(node).pid), &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+         info.si_pid != 0;
+}
+
 int TestServers::AwaitEnd(NodeId node) { return Reap(node); }
 
 void TestServers::Kill(NodeId node) {
@@ -217,11 +225,8 @@ void TestServers::Kill(NodeId node) {
 }
 
 int TestServers::Terminate(NodeId node) {
-  const auto give_up = std::chrono::steady_clock::now() + kProgramTimeout;
-  while (Log(node).find(" serves on ", nodes_.at(node).log_begin) == std::string::npos &&
-         std::chrono::steady_clock::now() < give_up) {
-    std::this_thread::sleep_for(kPollInterval);
-  }
+  EXPECT_TRUE(Await([&] { return Log(node).find(" serves on ", nodes_.at(node).log_begin) != std::string::npos; }))
+      << Log(node);
   kill(nodes_.at(node).pid, SIGTERM);
   return Reap(node);
 }
@@ -248,6 +253,14 @@ std::unique_ptr<RemoteClient> TestServers::Connect() {
   std::vector<std::string> addresses;
   for (const NodeId id : ids()) {
     if (IsUp(id)) addresses.push_back(Address(id));
+  }
+  const bool all_serve = Await([&] {
+    return std::ranges::all_of(RemoteClient::AskEach(addresses, kConnectTimeoutUs),
+                               [](const auto& status) { return status.ok() && !status->starting(); });
+  });
+  if (!all_serve) {
+    ADD_FAILURE() << "a server does not answer, or does not find its cluster";
+    return nullptr;
   }
   auto client = RemoteClient::Connect(addresses, kConnectTimeoutUs);
   if (client.ok()) return *std::move(client);

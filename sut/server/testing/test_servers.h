@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sut/server/remote_client.h"
+#include "sut/server/testing/await.h"
 
 namespace sut {
 
@@ -23,7 +24,7 @@ struct ProgramEnd {
   std::string output;
   std::string errors;
 };
-// Runs a program to its end, for at most a minute.
+// Runs a program to its end, or kills it if it hangs for two minutes.
 ProgramEnd RunProgram(const std::vector<std::string>& command);
 
 // A directory that goes with the object.
@@ -71,13 +72,15 @@ class TestServers {
   // SIGTERM, once it serves: before that, it has no handler of the signal. Gives the exit code. REQUIRES: it is up.
   int Terminate(NodeId node);
   bool IsUp(NodeId node);
+  // Returns whether it has ended by itself. REQUIRES: it is up, or has ended unseen.
+  bool HasEnded(NodeId node) const;
   // The exit code of one that ends by itself. REQUIRES: it is up, or has ended unseen.
   int AwaitEnd(NodeId node);
 
   // Memory in use. REQUIRES: it is up.
   int64_t ResidentBytes(NodeId node) const;
 
-  // Fails the test and gives null if no server answers for some seconds.
+  // Returns once every server that is up knows its cluster. Fails the test and gives null if they hang.
   std::unique_ptr<RemoteClient> Connect();
 
   std::string Address(NodeId node) const;

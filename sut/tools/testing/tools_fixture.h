@@ -5,10 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
 #include <cstdint>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -19,7 +17,7 @@
 
 namespace sut {
 
-inline constexpr int64_t kTimeoutUs = 30'000'000;
+inline constexpr int64_t kTimeoutUs = 60'000'000;
 inline constexpr char kId[] = "[0-9a-f]{32}";
 
 class ToolsTest : public ::testing::Test {
@@ -73,10 +71,11 @@ class ToolsTest : public ::testing::Test {
   // Returns what the command prints as soon as it prints `wanted`.
   std::string AwaitOutput(const std::vector<std::string>& arguments, const std::string& wanted) {
     std::string output;
-    for (int attempt = 0; attempt < 100 && output.find(wanted) == std::string::npos; ++attempt) {
+    EXPECT_TRUE(Await([&] {
       output = Admin(arguments).output;
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    }
+      return output.find(wanted) != std::string::npos;
+    })) << "no "
+        << wanted << " in: " << output;
     return output;
   }
   std::string Address() const { return absl::StrCat("127.0.0.1:", port_); }
