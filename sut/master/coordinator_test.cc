@@ -232,7 +232,9 @@ TEST_F(CoordinatorTest, AHintIsFollowedAtOnceAndRemembered) {
 
   Create(2, {1});
   time_.Advance(1);
-  for (const auto& call : sender_.Take()) {
+  const auto later = sender_.Take();
+  ASSERT_EQ(Tablets(later, TabletSnapshotOp::CREATE), BothTablets());
+  for (const auto& call : later) {
     if (call.request.tablet() != first[0].request.tablet()) continue;
     EXPECT_EQ(call.to, NodeId{2});
   }

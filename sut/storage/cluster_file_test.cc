@@ -33,10 +33,12 @@ TEST_F(ClusterFileTest, ADirectoryBelongsToTheClusterThatClaimedItFirst) {
 }
 
 TEST_F(ClusterFileTest, AClaimIsDurableOrHasNotHappenedWhereverItIsCutShort) {
-  for (uint64_t mutations = 0; mutations < 12; ++mutations) {
+  bool claimed = false;
+  for (uint64_t mutations = 0; !claimed; ++mutations) {
+    ASSERT_LT(mutations, 100u) << "no claim comes to its end";
     const std::string directory = absl::StrCat(directory_, mutations);
     disk_.DieAfter(mutations);
-    const bool claimed = ClaimDirectory(disk_.seam(), directory, kOurs).ok();
+    claimed = ClaimDirectory(disk_.seam(), directory, kOurs).ok();
     disk_.Revive();
     const auto owner = ReadClusterFile(disk_.seam(), directory);
     ASSERT_TRUE(owner.ok()) << owner.status();

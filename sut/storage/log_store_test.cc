@@ -182,7 +182,9 @@ TEST_P(LogStoreTest, ResetDropsATailOfAnotherTermOrBeyondAGap) {
   ASSERT_TRUE(store_->PutReplica(RecordOf(kTabletA), LogStore::LogReset{StartAt(6, /*term=*/2), true}).ok());
   ASSERT_TRUE(store_->PutReplica(RecordOf(kTabletB), LogStore::LogReset{StartAt(20), true}).ok());
   Open();
-  for (const LogStore::RecoveredReplica& replica : Recover()) EXPECT_TRUE(replica.entries.empty());
+  const std::vector<LogStore::RecoveredReplica> replicas = Recover();
+  ASSERT_THAT(replicas, SizeIs(2));
+  for (const LogStore::RecoveredReplica& replica : replicas) EXPECT_TRUE(replica.entries.empty());
 }
 
 TEST_P(LogStoreTest, AGapIsDataLoss) {
@@ -334,11 +336,14 @@ TEST(LogStoreThreadsTest, WritesGoOnWhileAnotherThreadSyncs) {
     const std::unique_ptr<LogStore> store = *LogStore::Open(disk.seam(), path);
     ASSERT_TRUE(store->PutReplica(RecordOf(kTabletA), LogStore::LogReset{}).ok());
     std::atomic<bool> stop = false;
+    std::atomic<int> syncs = 0;
     std::thread syncer([&] {
-      while (!stop) EXPECT_TRUE(store->Sync().ok());
+      for (; !stop; ++syncs) EXPECT_TRUE(store->Sync().ok());
     });
     for (uint64_t index = 1; index <= kEntries; ++index) {
       EXPECT_TRUE(store->Write({Append(kTabletA, {EntryAt(index)})}).ok());
+      // Even on a busy machine, syncs fall between the writes.
+      for (const int seen = syncs; index % 2'000 == 0 && syncs == seen;) std::this_thread::yield();
     }
     stop = true;
     syncer.join();

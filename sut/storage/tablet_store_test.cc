@@ -280,14 +280,17 @@ TEST(TabletStoreThreadsTest, CommitsGoOnWhileAnotherThreadFlushes) {
   {
     const std::shared_ptr<TabletStore> store = *TabletStore::Open(disk.seam(), path, {.bugs = {}, .create = true});
     std::atomic<bool> stop = false;
+    std::atomic<int> flushes = 0;
     std::thread flusher([&] {
-      while (!stop) EXPECT_TRUE(store->Flush().ok());
+      for (; !stop; ++flushes) EXPECT_TRUE(store->Flush().ok());
     });
     for (uint64_t index = 1; index <= kCommits; ++index) {
       StoreBatch batch;
       batch.Put(RowKey(absl::StrCat(index)), "");
       EXPECT_TRUE(store->Commit(batch, Op(index)).ok());
       EXPECT_EQ(store->Pin()->applied(), Op(index));
+      // Even on a busy machine, flushes fall between the commits.
+      for (const int seen = flushes; index % 200 == 0 && flushes == seen;) std::this_thread::yield();
     }
     stop = true;
     flusher.join();

@@ -68,9 +68,11 @@ TEST_P(CutDeathTest, ASnapshotHoldsTheRowsAtItsCut) {
   const auto [probe, strikes_leader] = GetParam();
   const int victim = strikes_leader ? group_.WaitForLeader() : group_.AnyFollower();
   group_.KillAt(victim, probe, 1);
+  int deaths = 0;
   const auto revive = [&, victim = victim] {
     group_.RunFor(500'000);
     if (group_.up(victim)) return;
+    ++deaths;
     ASSERT_TRUE(group_.Start(victim).ok());
   };
   EXPECT_EQ(CodeOf(CutRequest(CutTablet::CUT, 1)), proto::OK);
@@ -83,6 +85,7 @@ TEST_P(CutDeathTest, ASnapshotHoldsTheRowsAtItsCut) {
   ExpectAgreement(group_);
   EXPECT_EQ(CodeOf(SnapshotRequest(Op::RESTORE, kSnapshot, 20)), proto::OK);
   revive();
+  EXPECT_EQ(deaths, 1) << "the probe was not hit";
   ExpectOldRows();
   ExpectAgreement(group_);
 }
