@@ -28,7 +28,9 @@ class ReleasedCausesTest(unittest.TestCase):
     def run_nightly(self, folder: str, status: int, *arguments: str) -> dict[str, str]:
         """Returns the state of each cause by its id."""
         pathlib.Path(folder, "empty").mkdir()
-        done = subprocess.run([HOLDFAST, *ARGUMENTS, *arguments], cwd=folder, text=True, capture_output=True, timeout=600, check=False)
+        # The id of a cause depends on its minimal plan, so the clock must not end the minimiser.
+        command = [str(HOLDFAST), *ARGUMENTS, "--minimize-seconds=600", *arguments]
+        done = subprocess.run(command, cwd=folder, text=True, capture_output=True, timeout=600, check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         causes = json.loads(pathlib.Path(folder, "nightly/campaign.json").read_text())["causes"]
         return {cause["id"]: cause["state"] for cause in causes}

@@ -15,6 +15,7 @@ Each archive has the commit of the release as its name and holds what its progra
 usage: open_test.py BUILD_FOLDER
 """
 
+import contextlib
 import json
 import pathlib
 import re
@@ -30,12 +31,6 @@ BUILD = pathlib.Path(sys.argv.pop()).resolve()
 ARCHIVES = sorted(pathlib.Path(__file__).resolve().parent.glob("*.tar.gz"))
 
 
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
 class ReleasedTest(unittest.TestCase):
     folder: pathlib.Path
 
@@ -45,6 +40,16 @@ class ReleasedTest(unittest.TestCase):
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, expected, f"{program} {' '.join(arguments)}:\n{done.stdout}")
         return done.stdout
+
+    def reserve_port(self) -> int:
+        """Returns a port that no other test and no outgoing connection takes, as FreePorts in test_servers.h does."""
+        for port in range(10_000, 30_000):
+            with contextlib.ExitStack() as held, socket.socket() as probe, contextlib.suppress(OSError):
+                held.enter_context(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)).bind(f"\0sut-test-port-{port}")
+                probe.bind(("127.0.0.1", port))
+                self.enterContext(held.pop_all())
+                return port
+        self.fail("no port is free")
 
     def holdfast(self, expected: int, *arguments: str) -> str:
         return self.run_program(expected, "harness/cli/holdfast", *arguments)
@@ -65,12 +70,13 @@ class ReleasedTest(unittest.TestCase):
     def check_cluster(self) -> None:
         config = self.folder / "data/cluster.json"
         cluster = json.loads(config.read_text())
-        port = free_port()
-        cluster["nodes"][0].update(port=port, http_port=free_port())
+        port = self.reserve_port()
+        cluster["nodes"][0].update(port=port, http_port=self.reserve_port())
         config.write_text(json.dumps(cluster))
 
         def rows(table: str) -> "list[str]":
-            text = self.run_program(0, "sut/tools/sut-cqlsh", "127.0.0.1", str(port), "-e", f"SELECT * FROM {table}")
+            text = self.run_program(0, "sut/tools/sut-cqlsh", "--connect-timeout=60", "--request-timeout=60", "127.0.0.1", str(port),
+                                    "-e", f"SELECT * FROM {table}")
             return sorted(re.findall(r"^ +\d+ \| +(\w+)", text, re.MULTILINE))
 
         def admin(*arguments: str) -> str:
@@ -82,10 +88,10 @@ class ReleasedTest(unittest.TestCase):
             snapshot = re.search(r"^([0-9a-f]{32})\s+COMPLETE", admin("list_snapshots"), re.MULTILINE)
             assert snapshot is not None
             admin("restore_snapshot", snapshot.group(1))
-            for _ in range(100):  # the restore goes on after the command has ended
-                if rows("shop.orders") == ["one", "two"]:
-                    break
-                time.sleep(0.1)
+            give_up = time.monotonic() + 120
+            while "RESTORING" in admin("list_snapshot_restorations"):  # the restore goes on after the command has ended
+                self.assertLess(time.monotonic(), give_up, "the restore hangs")
+                time.sleep(0.05)
             self.assertEqual(rows("shop.orders"), ["one", "two"])
             self.run_program(0, "sut/tools/sut-backup", "--data-dir=data", "restore", "backup", "--as", "shop.copy")
             self.assertEqual(rows("shop.copy"), ["three", "two"])
