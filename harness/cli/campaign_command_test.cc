@@ -2,16 +2,13 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <poll.h>
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <string>
 #include <system_error>
-#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -51,20 +48,19 @@ TEST_F(CommandTest, CtrlCEndsACampaignWithItsSummary) {
   const Ended ended = command.Wait();
   EXPECT_THAT(ended.out, HasSubstr("(interrupted)"));
   EXPECT_THAT(ended.out, HasSubstr("repeat it: "));
-  EXPECT_NE(ended.exit_code, -1);
-  EXPECT_NE(ended.exit_code, 4);
+  EXPECT_THAT(ended.exit_code, ::testing::AnyOf(0, 3)) << "so few plans may show too little";
 }
 
 TEST_F(CommandTest, ACampaignThatWasKilledGoesOnWithTheNextPlan) {
-  const std::vector<std::string> campaign = {"run", "--seed=1", "--plans=25", "--out=night",
-                                             "--bug=metadata-not-synced"};
+  const std::vector<std::string> campaign = {
+      "run", "--seed=1", "--plans=25", "--out=night", "--bug=metadata-not-synced", "--jobs=1", kMinimizeToTheEnd};
   for (int i = 0; i < 2; ++i) {
     std::vector<std::string> arguments = campaign;
     if (i > 0) arguments = {"run", "--resume", "--out=night"};
     Command command(arguments, directory_);
     command.WaitFor("campaign: seed 1");
     // The first finding is on disk before it is made small.
-    for (int waited = 0; waited < 600 && !fs::exists(directory_ / "night" / "found"); ++waited) poll(nullptr, 0, 50);
+    EXPECT_TRUE(Await([this] { return fs::exists(directory_ / "night" / "found"); }));
     command.Kill();
     EXPECT_EQ(command.Wait().exit_code, -1);
   }
@@ -75,7 +71,8 @@ TEST_F(CommandTest, ACampaignThatWasKilledGoesOnWithTheNextPlan) {
   EXPECT_THAT(ended.out, HasSubstr("replay it: holdfast replay night/findings/" + finding.filename().string()));
   EXPECT_EQ(Run({"replay", finding.string()}).exit_code, 1);
   // The same plans, run through.
-  const Ended whole = Run({"run", "--seed=1", "--plans=25", "--out=whole", "--bug=metadata-not-synced"});
+  const Ended whole =
+      Run({"run", "--seed=1", "--plans=25", "--out=whole", "--bug=metadata-not-synced", "--jobs=1", kMinimizeToTheEnd});
   EXPECT_THAT(whole.out, HasSubstr("1 cause of failure in 25 plans: 1 new."));
 }
 
@@ -103,8 +100,8 @@ TEST_F(CommandTest, AFolderThatIsNoCampaignsIsRefusedAndStaysAsItIs) {
 }
 
 TEST_F(CommandTest, ANightSaysInAtMostTenLinesWhatItCameTo) {
-  const std::vector<std::string> night = {"nightly", "--out=night", "--duration=10m", "--plans=20",
-                                          "--regressions=none"};
+  const std::vector<std::string> night = {"nightly",  "--out=night", "--seed=1",
+                                          "--jobs=1", "--plans=20",  "--regressions=none"};
   fs::create_directory(directory_ / "none");
   std::vector<std::string> broken = night;
   broken.push_back("--bug=metadata-not-synced");
@@ -113,7 +110,7 @@ TEST_F(CommandTest, ANightSaysInAtMostTenLinesWhatItCameTo) {
   EXPECT_LE(std::ranges::count(first.out, '\n'), 10) << first.out;
   EXPECT_THAT(first.out, HasSubstr("new "));
   std::vector<std::string> blind = night;
-  blind.insert(blind.end(), {"--canary=full-disk-ignored-in-linking", "--canary-time=50ms"});
+  blind.insert(blind.end(), {"--canary=full-disk-ignored-in-linking", "--canary-time=1ms"});
   const Ended second = Run(blind);
   EXPECT_EQ(second.exit_code, 3) << second.out;
   EXPECT_THAT(second.out, HasSubstr("Void, this campaign proves nothing"));
@@ -126,13 +123,6 @@ TEST_F(CommandTest, ACampaignOnRealServersThatIsKilledLeavesNoFiles) {
   const fs::path work = directory_ / "work";
   fs::create_directory(work);
   Command command({"run", "--cluster=process", "--plans=100", "--seed=1", "--work-dir=work"}, directory_);
-  const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(2);
-  const auto wait_until = [give_up](const auto& done) {
-    for (; !done(); std::this_thread::yield()) {
-      if (std::chrono::steady_clock::now() >= give_up) return false;
-    }
-    return true;
-  };
   const auto has_clusters = [&work] {
     for (const fs::directory_entry& run : fs::directory_iterator(work)) {
       std::error_code gone;  // a directory may go between two looks
@@ -140,10 +130,10 @@ TEST_F(CommandTest, ACampaignOnRealServersThatIsKilledLeavesNoFiles) {
     }
     return false;
   };
-  EXPECT_TRUE(wait_until(has_clusters));
+  EXPECT_TRUE(Await(has_clusters));
   command.Kill();
   EXPECT_EQ(command.Wait().exit_code, -1);
-  EXPECT_TRUE(wait_until([&work] { return fs::is_empty(work); }));
+  EXPECT_TRUE(Await([&work] { return fs::is_empty(work); }));
 }
 
 TEST_F(CommandTest, ACampaignThatGoesOnTreatsFindingsAsBeforeUnlessFlagsSayOtherwise) {

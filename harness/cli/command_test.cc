@@ -190,8 +190,13 @@ TEST_F(CommandTest, AResultThatNobodyCanReadIsAnErrorAndNoFinding) {
   EXPECT_FALSE(fs::exists(directory_ / "findings"));
 }
 
+TEST_F(CommandTest, APlanOfTheOwnClusterNamesNoSystem) {
+  const Ended ended = Run({"plan", "generate", "--seed=1"});
+  EXPECT_EQ(ended.exit_code, 0) << ended.out;
+  EXPECT_THAT(ended.out, ::testing::Not(HasSubstr("system")));
+}
+
 TEST_F(CommandTest, APlanNamesItsSystem) {
-  EXPECT_THAT(Run({"plan", "generate", "--seed=1"}).out, ::testing::Not(HasSubstr("system")));
   if (!Run({"systems", "missing", "etcd"}).out.empty()) GTEST_SKIP() << "etcd is not installed";
   Write("p", Run({"plan", "generate", "--system=etcd", "--seed=1", "--profile=general"}).out);
   const Ended described = Run({"plan", "describe", "p"});

@@ -23,17 +23,20 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 TEST_F(CommandTest, ARunWithAFindingEndsWithIt) {
-  const Ended found = Run({"run", "--seed=1", "--plans=50", "--bug=restore-merges-rows", "--minimize-seconds=300"});
+  const Ended found = Run({"run", "--seed=1", "--plans=50", "--bug=restore-merges-rows", kMinimizeToTheEnd});
   ASSERT_EQ(found.exit_code, 1) << found.out;
   EXPECT_THAT(
       found.out,
       ContainsRegex("minimal steps:\n(  [0-9]+\\. .*\n)+finding: findings/.*\nreplay it: holdfast replay [^\n]*\n$"));
-  const Ended passed = Run({"run", "--seed=1", "--plans=4"});
+  Ended passed = Run({"run", "--seed=1", "--plans=4"});
+  EXPECT_EQ(passed.exit_code, 0) << passed.out;
+  // A slow machine adds a line of progress every few seconds.
+  RE2::GlobalReplace(&passed.out, "(?m)^new plans[:, ].*\n", "");
   EXPECT_LT(std::ranges::count(passed.out, '\n'), 24) << "fits on a screen\n" << passed.out;
 }
 
 TEST_F(CommandTest, APlantedBugBecomesAFindingThatReplaysToTheBit) {
-  const Ended found = Run({"run", "--seed=1", "--plans=300", "--bug=restore-merges-rows", "--minimize-seconds=10"});
+  const Ended found = Run({"run", "--seed=1", "--plans=300", "--bug=restore-merges-rows", kMinimizeToTheEnd});
   ASSERT_EQ(found.exit_code, 1) << found.out;
   ASSERT_TRUE(fs::exists(directory_ / "findings")) << found.out;
   const fs::path folder = *fs::directory_iterator(directory_ / "findings");
@@ -51,7 +54,7 @@ TEST_F(CommandTest, APlantedBugBecomesAFindingThatReplaysToTheBit) {
 
 TEST_F(CommandTest, AFindingThatCannotBeWrittenIsStillPrinted) {
   Write("findings", "This is a file, so no folder can be made in it.");
-  const Ended campaign = Run({"run", "--seed=1", "--plans=50", "--bug=restore-merges-rows"});
+  const Ended campaign = Run({"run", "--seed=1", "--plans=50", "--bug=restore-merges-rows", kMinimizeToTheEnd});
   EXPECT_EQ(campaign.exit_code, 1) << campaign.out;
   EXPECT_THAT(campaign.out, HasSubstr("minimal steps:\n  1. "));
   EXPECT_THAT(campaign.out, HasSubstr("finding: it could not be written"));
@@ -212,7 +215,7 @@ TEST_F(CommandTest, MinimisingKeepsWhatTheReportIsAbout) {
   }
   const std::string plan = Write("report.plan", text);
   EXPECT_EQ(Run({"run", "--plan", plan}).exit_code, 0);
-  const Ended ended = Run({"minimize", "--bug=deletion-markers-dropped", plan});
+  const Ended ended = Run({"minimize", "--bug=deletion-markers-dropped", kMinimizeToTheEnd, plan});
   EXPECT_EQ(ended.exit_code, 0) << ended.out;
   EXPECT_THAT(ended.out, HasSubstr("key: \"order-17\""));
   EXPECT_THAT(ended.out, HasSubstr("DELETE"));

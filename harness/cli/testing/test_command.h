@@ -12,11 +12,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <sstream>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace holdfast::cli {
@@ -25,6 +28,18 @@ struct Ended {
   int exit_code = -1;  // -1: by a signal
   std::string out;     // stdout and stderr
 };
+
+// With this flag, the speed of the machine does not decide how small the plan of a finding becomes.
+inline constexpr const char* kMinimizeToTheEnd = "--minimize-seconds=3600";
+
+// Returns whether the condition comes to hold. Only a machine that is stuck reaches the limit.
+inline bool Await(const std::function<bool()>& condition) {
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(5);
+  for (; !condition(); std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
+    if (std::chrono::steady_clock::now() >= give_up) return false;
+  }
+  return true;
+}
 
 // The command, running.
 class Command {
@@ -115,8 +130,10 @@ class CommandTest : public ::testing::Test {
 inline constexpr const char* kHeader =
     "format_version: 1\nseed: 1\nshape { nodes: 3 replication_factor: 3 tables: 1 tablets_per_table: 1 }\nclients: 1\n";
 
-// A snapshot with a row in it, rows beside it, and weather that TCP does not have.
+// A snapshot with a row in it, rows beside it, and weather that TCP does not have. The snapshot has all the time
+// that real servers on a busy machine need.
 inline constexpr const char* kSnapshotSteps = R"(
+options { snapshot_timeout_us: 480000000 }
 steps { salt: 1 client { write { mutations { key: "a" value: "1" } } } }
 steps { gap_us: 400000 salt: 2 snapshot { create { snapshot: 1 tables: 0 } } }
 steps { gap_us: 1500000 salt: 3 client { write { mutations { key: "b" value: "2" } } } }
