@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -143,7 +144,8 @@ TEST(LoadPlan, AMissingFileIsNotFound) {
 }
 
 TEST(LoadPlan, AFileIsReadAndValidated) {
-  const std::filesystem::path path = std::filesystem::path(::testing::TempDir()) / "plan_text_test.textproto";
+  const std::filesystem::path path =
+      std::filesystem::path(::testing::TempDir()) / ("plan_text_test-" + std::to_string(getpid()) + ".textproto");
   Plan plan = GeneratePlan(3, DefaultProfile(), IntreeCapabilities());
   std::ofstream(path) << PrintPlan(plan);
   const auto loaded = LoadPlan(path.string(), IntreeCapabilities());

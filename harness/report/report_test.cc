@@ -6,6 +6,7 @@
 #include <google/protobuf/message.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <filesystem>
@@ -82,7 +83,8 @@ std::string ReadAll(const fs::path& path) {
 }
 
 fs::path FreshDirectory(const std::string& name) {
-  const fs::path directory = fs::path(testing::TempDir()) / ("holdfast-report-" + name);
+  const fs::path directory =
+      fs::path(testing::TempDir()) / ("holdfast-report-" + name + "-" + std::to_string(getpid()));
   fs::remove_all(directory);
   fs::create_directory(directory);
   return directory;

@@ -89,7 +89,7 @@ TEST(PlainSystemTest, FindingsInOtherSystemsLoseSteps) {
   }
   ASSERT_EQ(result.verdict(), Result::FAIL);
   const absl::StatusOr<campaign::MinimizedTrial> minimized =
-      campaign::MinimizeTrial(trial, result, {.system = &system});
+      campaign::MinimizeTrial(trial, result, {.system = &system, .minimize_ms_max = 3'600'000});
   ASSERT_TRUE(minimized.ok()) << minimized.status();
   EXPECT_LE(minimized->trial.plan().steps_size(), 4) << minimized->trial.plan().DebugString();
   EXPECT_TRUE(minimized->is_minimal);

@@ -78,6 +78,7 @@ TEST_P(JudgesAgree, WithTheEnumerationOfAllOrdersOnSmallHistories) {
 
 TEST_P(JudgesAgree, WithTheSearchOnLongerHistories) {
   constexpr uint64_t kHistories = HOLDFAST_RANDOM_HISTORIES / kModelCount / 20;
+  uint64_t compared = 0;
   for (uint64_t seed = 0; seed < kHistories; ++seed) {
     RandomHistoryOptions options = RandomOptions(model(), seed, 60);
     options.indeterminate /= 4;
@@ -85,8 +86,10 @@ TEST_P(JudgesAgree, WithTheSearchOnLongerHistories) {
     const Verdict searched = JudgeBySearch(history, model());
     const Verdict walked = JudgeByFrontier(history, model());
     if (searched == Verdict::kUnknown || walked == Verdict::kUnknown) continue;
+    ++compared;
     ASSERT_EQ(walked, searched) << "seed " << seed << "\n" << history::ToJsonl(history, {});
   }
+  EXPECT_GT(compared, kHistories * 9 / 10);
 }
 
 TEST_P(JudgesAgree, OnTheShortestWrongPrefix) {

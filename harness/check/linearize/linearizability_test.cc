@@ -1,6 +1,5 @@
 #include "harness/check/linearize/linearizability.h"
 
-#include <ctime>
 #include <string>
 #include <thread>
 #include <vector>
@@ -280,14 +279,16 @@ TEST_F(Linearizability, MemoryLimitEndsAsUnknown) {
   EXPECT_EQ(Check().verdict, Verdict::kUnknown);
 }
 
-TEST_F(Linearizability, TimeLimitIsKeptWithinATenth) {
+TEST_F(Linearizability, AStopIsAskedForOftenAndObeyedAtOnce) {
   BuildExplosion(&recorder_, 40);
-  // The processor time of this thread, so that a busy machine does not matter.
-  const auto now_ms = [] { return static_cast<double>(std::clock()) * 1000 / CLOCKS_PER_SEC; };
-  const double deadline_ms = now_ms() + 1000;
-  limits_.stop = [&] { return now_ms() > deadline_ms; };
-  EXPECT_EQ(Check().verdict, Verdict::kUnknown);
-  EXPECT_LT(now_ms(), deadline_ms + 100);
+  constexpr int64_t kQuestions = 2'000;
+  int64_t asked = 0;
+  limits_.stop = [&asked] { return ++asked >= kQuestions; };
+  const LinearizabilityResult result = Check();
+  EXPECT_EQ(result.verdict, Verdict::kUnknown);
+  EXPECT_GE(asked, kQuestions);
+  EXPECT_LT(asked, kQuestions + 10);
+  EXPECT_LT(result.work, kQuestions * 300);
 }
 
 TEST_F(Linearizability, OnePartitionsExplosionDoesNotHideAnothersViolation) {

@@ -56,9 +56,7 @@ TEST_P(BruteForceTest, NoRightHistoryIsCondemned) {
   }
   RecordProperty("wrong", wrong);
   RecordProperty("found", found);
-  if (wrong > 0) {
-    EXPECT_GT(found, wrong / 2) << "of " << wrong;
-  }
+  EXPECT_GT(found, wrong / 2) << "of " << wrong;
 }
 
 TEST_P(BruteForceTest, RegistersAreOrderedAsFarAsTheReadsProveIt) {

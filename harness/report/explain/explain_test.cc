@@ -53,7 +53,9 @@ TEST(ContrastTest, NamesTheProbesAndTheOrderThatOnlyFailingRunsHave) {
 }
 
 TEST(ExplainTest, ACheckpointWithoutFlushIsDecidedWhileTheSnapshotIsMade) {
-  const auto explanation = Explain(TrialOf("checkpoint-without-flush"), {.runs = {.system = TestSystem()}});
+  // With so little time, every machine tries the least number of continuations.
+  const auto explanation =
+      Explain(TrialOf("checkpoint-without-flush"), {.runs = {.system = TestSystem()}, .shares_ms = 1});
   ASSERT_TRUE(explanation.ok()) << explanation.status();
   EXPECT_THAT(explanation->story, AllOf(HasSubstr("put \"a\""), HasSubstr("create snapshot 4"), HasSubstr("node 1")));
   ASSERT_EQ(explanation->steps.size(), 2u);
