@@ -83,7 +83,7 @@ void DriverTrial::Try(const std::string& name, bool applies, const std::function
 }
 
 bool DriverTrial::Offers(const Request& request) {
-  return is_over_ || system_->channel().CallAndWait(request).outcome() != Answer::fail;
+  return is_over_ || system_->channel().CallAndWait(WithPatience(request)).outcome() != Answer::fail;
 }
 
 bool DriverTrial::Can(Op::Kind operation) const {
@@ -109,7 +109,7 @@ std::string DriverTrial::ConnectSessions(uint32_t count) {
     Request request;
     request.mutable_connect()->set_session(session);
     request.mutable_connect()->set_node((session - 1) % system_->nodes().size() + 1);
-    const absl::StatusOr<Answer> answer = system_->Ask(request);
+    const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
     if (!answer.ok()) return std::string(answer.status().message());
   }
   return "";
@@ -143,7 +143,7 @@ DriverTrial::Outcome DriverTrial::Send(const std::vector<Op>& ops, const std::ve
   request.mutable_invoke()->set_at_revision(at_revision);
   for (const Op& op : ops) *request.mutable_invoke()->add_ops() = op;
   for (const Condition& condition : conditions) *request.mutable_invoke()->add_conditions() = condition;
-  Outcome outcome{system_->channel().CallAndWait(request), ""};
+  Outcome outcome{system_->channel().CallAndWait(WithPatience(request)), ""};
   const std::string name = ops.size() == 1 ? Op::Kind_Name(ops[0].op()) : "a transaction";
   if (outcome.answer.outcome() != Answer::ok) {
     outcome.problem = absl::StrCat(name, " was answered with ", OutcomeName(outcome.answer.outcome()),
@@ -347,8 +347,12 @@ std::string DriverTrial::CheckWatch() {
     rows_.erase("holdfast-w");
     expected.push_back("delete holdfast-w");
   }
-  constexpr int64_t kPatienceMs = 5'000;
-  for (const int64_t end = TrialMs() + kPatienceMs; seen.size() < expected.size() && TrialMs() < end;) {
+  // Events come in order, so no other one has to be waited for once that of this put is there.
+  if (problem.empty()) problem = Put("holdfast-w", "last");
+  expected.emplace_back("put holdfast-w = last");
+  const int64_t end = TrialMs() + kTrialPatienceMs;
+  while (problem.empty() && system_->channel().health().ok() && std::ranges::count(seen, expected.back()) == 0 &&
+         TrialMs() < end) {
     system_->channel().Run(50);
   }
   Request cancel;
@@ -367,7 +371,7 @@ std::string DriverTrial::CheckConsumers() {
   constexpr char kName[] = "holdfast-reader";
   Request make;
   make.mutable_consumer()->set_name(kName);
-  const absl::StatusOr<Answer> made = system_->Ask(make);
+  const absl::StatusOr<Answer> made = system_->Ask(WithPatience(make));
   if (!made.ok()) return std::string(made.status().message());
   std::string problem = Put("holdfast-consumed", "x");
   if (!problem.empty()) return problem;
@@ -376,7 +380,7 @@ std::string DriverTrial::CheckConsumers() {
   take.mutable_take()->set_name(kName);
   take.mutable_take()->set_count(16);
   while (true) {
-    const absl::StatusOr<Answer> taken = system_->Ask(take);
+    const absl::StatusOr<Answer> taken = system_->Ask(WithPatience(take));
     if (!taken.ok()) return std::string(taken.status().message());
     if (taken->take().revisions().empty()) break;
     for (const int64_t revision : taken->take().revisions()) {
@@ -403,7 +407,7 @@ std::string DriverTrial::CheckAgreement() {
 std::string DriverTrial::ReadAll(Rows* rows, int64_t* revision) {
   Request request;
   request.mutable_scan()->set_node(1);
-  const absl::StatusOr<Answer> answer = system_->Ask(request);
+  const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
   if (!answer.ok()) return std::string(answer.status().message());
   rows->clear();
   for (const Row& row : answer->scan().rows()) (*rows)[row.key()] = row.value();
@@ -437,7 +441,6 @@ std::string DriverTrial::CheckScan() {
 }
 
 std::string DriverTrial::CheckReplicas() {
-  constexpr int64_t kPatienceMs = 10'000;
   const bool shows_rows = system_->description().replica() == Description::rows;
   std::string problem;
   std::string first_digest;
@@ -445,8 +448,8 @@ std::string DriverTrial::CheckReplicas() {
     Request request;
     request.mutable_replica()->set_n(n);
     // A replica may be late.
-    for (const int64_t end = TrialMs() + kPatienceMs; TrialMs() < end;) {
-      const absl::StatusOr<Answer> answer = system_->Ask(request);
+    for (const int64_t end = TrialMs() + kTrialPatienceMs; TrialMs() < end;) {
+      const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
       if (!answer.ok()) return std::string(answer.status().message());
       const std::string& digest = answer->replica().digest();
       if (!shows_rows && digest.empty()) return "`replica` was answered without a digest";
@@ -463,7 +466,7 @@ std::string DriverTrial::CheckReplicas() {
       if (problem.empty()) break;
       system_->channel().Run(50);
     }
-    if (!problem.empty()) return absl::StrCat(problem, ", also after 10 s without a write");
+    if (!problem.empty()) return absl::StrCat(problem, ", also after a minute without a write");
   }
   return "";
 }
@@ -471,7 +474,7 @@ std::string DriverTrial::CheckReplicas() {
 std::string DriverTrial::CheckShown() {
   Request request;
   request.mutable_shown();
-  const absl::StatusOr<Answer> answer = system_->Ask(request);
+  const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
   if (!answer.ok()) return std::string(answer.status().message());
   for (const ShownTexts::Text& text : answer->shown().texts()) {
     if (text.text().empty()) return "`shown` has an empty text";
@@ -484,7 +487,7 @@ std::string DriverTrial::CheckScripts() {
   Invoke* invoke = request.mutable_script()->mutable_request()->mutable_invoke();
   invoke->set_session(1);
   *invoke->add_ops() = MakeOp(Op::put, "holdfast-script", "it's typed");
-  const absl::StatusOr<Answer> answer = system_->Ask(request);
+  const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
   if (!answer.ok()) return std::string(answer.status().message());
   const std::string lines = absl::StrJoin(answer->script().lines(), "\n");
   process::NodeProcess::Options shell;
@@ -492,9 +495,8 @@ std::string DriverTrial::CheckScripts() {
   shell.arguments = {"-e"};
   shell.environment = {system_->guard().mark()};
   if (system_->network() != nullptr) shell.network = system_->network()->NamespaceOf(PrivateNetwork::kClients);
-  constexpr int64_t kPatienceMs = 20'000;
   const absl::Status ran =
-      RunProgramWell(shell, absl::StrCat(answer->script().functions(), "\n", lines, "\n"), kPatienceMs);
+      RunProgramWell(shell, absl::StrCat(answer->script().functions(), "\n", lines, "\n"), kTrialPatienceMs);
   if (!ran.ok()) return absl::StrCat("the lines for a put failed: ", lines, ": ", std::string(ran.message()));
   rows_["holdfast-script"] = "it's typed";
   return ExpectRow("holdfast-script", absl::StrCat("after a shell ran ", lines));

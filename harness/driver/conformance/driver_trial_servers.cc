@@ -143,7 +143,8 @@ absl::Status DriverTrial::Save(const std::string& path, uint32_t deadline_ms) {
 }
 
 std::string DriverTrial::CheckSnapshot() {
-  constexpr uint32_t kDeadlineMs = 60'000;
+  // The driver's snapshot holds all that the own commands have made, which is many megabytes in some systems.
+  const uint32_t deadline_ms = (system_->user_backup() == nullptr ? 5 : 1) * kTrialPatienceMs;
   const std::string path = system_->guard().directory() + "/snapshot";
   const Description& can = system_->description();
   // If a single member saves its state, it must have all rows.
@@ -153,17 +154,17 @@ std::string DriverTrial::CheckSnapshot() {
   // This row is there even if all others were lost before, so that a restore that does nothing is noticed.
   problem = Put("holdfast-before", "the snapshot");
   if (!problem.empty()) return problem;
-  if (const absl::Status saved = Save(path, kDeadlineMs); !saved.ok()) return std::string(saved.message());
+  if (const absl::Status saved = Save(path, deadline_ms); !saved.ok()) return std::string(saved.message());
   if (!std::filesystem::exists(path)) return "snapshot was answered with ok, but there is nothing at its path";
   const Rows before = rows_;
   problem = Put("holdfast-after", "the snapshot");
   if (problem.empty()) problem = Put("holdfast-1", "changed after the snapshot");
   if (!problem.empty()) return problem;
   if (system_->description().snapshot().refuses_truncated() &&
-      system_->RestoreTruncated(path, /*permille=*/500, kDeadlineMs).ok()) {
+      system_->RestoreTruncated(path, /*permille=*/500, deadline_ms).ok()) {
     return "the first half of a snapshot was restored, though `describe` says that the system refuses it";
   }
-  const absl::Status restored = system_->Restore(path, kDeadlineMs);
+  const absl::Status restored = system_->Restore(path, deadline_ms);
   if (!restored.ok()) return absl::StrCat("restore: ", std::string(restored.message()));
   problem = ConnectSessions(kTrialSessions);
   int64_t revision = 0;
@@ -176,7 +177,7 @@ std::string DriverTrial::CheckSnapshot() {
   if (!problem.empty()) return problem;
   Request remove;
   remove.mutable_delete_snapshot()->set_path(path);
-  const absl::StatusOr<Answer> removed = system_->Ask(remove);
+  const absl::StatusOr<Answer> removed = system_->Ask(WithPatience(remove));
   if (!removed.ok()) return std::string(removed.status().message());
   return std::filesystem::exists(path) ? "delete_snapshot was answered with ok, but the snapshot is still there" : "";
 }

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <optional>
 #include <ostream>
 #include <sstream>
@@ -36,10 +37,12 @@ struct Tried {
   std::string all;                   // every part, a line each
 };
 
-Tried TryDriver(const std::string& program, const std::vector<std::string>& arguments) {
+Tried TryDriver(const std::string& program, const std::vector<std::string>& arguments,
+                const std::map<std::string, std::string>& tuning = {}) {
   LiveSystem::Options options;
   options.program = program;
   options.arguments = arguments;
+  options.tuning = tuning;
   options.guard_binary = HOLDFAST_GUARD_BINARY;
   options.disk_binary = HOLDFAST_DISK_BINARY;
   options.strict = true;
@@ -87,6 +90,7 @@ struct IncludedDriver {
   std::string program;
   std::string installed_by_dev = {};      // the folder in build/systems; empty: Debian has the programs
   std::vector<std::string> lacking = {};  // admin operations that need a later version than Debian's
+  std::map<std::string, std::string> tuning = {};
 };
 
 void PrintTo(const IncludedDriver& driver, std::ostream* out) { *out << driver.name; }
@@ -108,7 +112,7 @@ TEST_P(IncludedDriverTest, Passes) {
   const IncludedDriver& driver = GetParam();
   std::optional<InstalledByDev> programs;
   if (!driver.installed_by_dev.empty() && !programs.emplace(driver.installed_by_dev).is_there()) {
-    GTEST_SKIP() << "./dev test installs " << driver.installed_by_dev << " only where there is micromamba";
+    GTEST_SKIP() << "build/systems lacks " << driver.installed_by_dev << ", which ./dev installs with micromamba";
   }
   if (driver.installed_by_dev == "postgres-18" && !PostgresCanRunItsPrograms()) {
     GTEST_SKIP() << "the user postgres can't enter build/systems";
@@ -116,7 +120,7 @@ TEST_P(IncludedDriverTest, Passes) {
   const absl::StatusOr<Description> description = DescribeSystem(driver.program, {});
   ASSERT_TRUE(description.ok()) << description.status();
   if (IsMissing(*description)) GTEST_SKIP() << InstallAdvice(*description);
-  const Tried tried = TryDriver(driver.program, {});
+  const Tried tried = TryDriver(driver.program, {}, driver.tuning);
   EXPECT_TRUE(tried.is_good) << tried.all;
   EXPECT_THAT(tried.wrong, IsEmpty());
   EXPECT_THAT(tried.not_run, IsSubsetOf(driver.lacking)) << tried.all;
@@ -131,7 +135,12 @@ INSTANTIATE_TEST_SUITE_P(
                       IncludedDriver{
                           "redis", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-redis", "", {"file-quota", "file-limit"}},
                       IncludedDriver{"valkey", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-valkey", "valkey"},
-                      IncludedDriver{"mongodb", HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-mongodb", "mongodb"}),
+                      // With the driver's two seconds, members that wait for a busy disk would hold an election.
+                      IncludedDriver{"mongodb",
+                                     HOLDFAST_PYTHON_DRIVERS "/holdfast-driver-mongodb",
+                                     "mongodb",
+                                     {},
+                                     {{"electionTimeoutMillis", "10000"}}}),
     [](const auto& info) { return info.param.name; });
 
 TEST(VersionsTest, ABackupOfRedis7IsRestoredByRedis8) {
@@ -144,7 +153,7 @@ TEST(VersionsTest, ABackupOfRedis7IsRestoredByRedis8) {
   ASSERT_TRUE(older.ok()) << older.status();
   ASSERT_EQ((*older)->Start(), absl::OkStatus());
   const InstalledByDev programs("redis-8");
-  if (!programs.is_there()) GTEST_SKIP() << "./dev test installs Redis 8 only where there is micromamba";
+  if (!programs.is_there()) GTEST_SKIP() << "build/systems lacks redis-8, which ./dev installs with micromamba";
   const absl::StatusOr<std::unique_ptr<LiveSystem>> newer = LiveSystem::Create(options);
   ASSERT_TRUE(newer.ok()) << newer.status();
   ASSERT_EQ((*newer)->Start(), absl::OkStatus());
@@ -174,9 +183,9 @@ std::string ReadFile(const std::string& path) {
 
 // The blocks of code in the tutorial are one program.
 TEST(DriverTrialTest, TheDriverOfTheTutorialPasses) {
-  if (!DescribeSystem(HOLDFAST_TEST_DATA "/example/postgres_driver.py", {})->missing_packages().empty()) {
-    GTEST_SKIP() << "PostgreSQL is not installed";
-  }
+  const absl::StatusOr<Description> example = DescribeSystem(HOLDFAST_TEST_DATA "/example/postgres_driver.py", {});
+  ASSERT_TRUE(example.ok()) << example.status();
+  if (IsMissing(*example)) GTEST_SKIP() << "PostgreSQL is not installed";
   const std::string tutorial = ReadFile(HOLDFAST_TEST_DATA "/../../docs/drivers/tutorial.md");
   const std::string begin = "```python\n";
   std::string program;
@@ -184,7 +193,7 @@ TEST(DriverTrialTest, TheDriverOfTheTutorialPasses) {
     const size_t end = tutorial.find("```\n", at += begin.size());
     program += tutorial.substr(at, end - at) + "\n";
   }
-  const std::filesystem::path folder = std::filesystem::path(::testing::TempDir()) / "holdfast-tutorial";
+  const std::filesystem::path folder = ::testing::TempDir() + "/holdfast-tutorial-" + std::to_string(getpid());
   std::filesystem::remove_all(folder);
   std::filesystem::create_directories(folder);
   const std::string path = folder / "my_driver.py";
@@ -237,7 +246,7 @@ INSTANTIATE_TEST_SUITE_P(
         Mistake{"IgnoresConditions", "conditions", "must be answered with `refused`"},
         Mistake{"SplitsTransactions", "transactions", "has 2 operations, but the answer has 1 `results`"},
         Mistake{"IncludesRangeEnd", "ranges", "has the row \"holdfast-5\", which must not be there"},
-        Mistake{"WatchMissesDeletions", "watch", "delete holdfast-w], but the watch reported"},
+        Mistake{"WatchMissesDeletions", "watch", "delete holdfast-w; put holdfast-w = last], but the watch reported"},
         Mistake{"RevisionsStandStill", "put, get, delete", "revisions of writes must rise"},
         Mistake{"HidesThatNothingChanged", "put, get, delete",
                 "answer with `unchanged` if an operation changed nothing"},

@@ -9,13 +9,13 @@
 #include "absl/strings/str_join.h"
 #include "harness/check/evidence.h"
 #include "harness/driver/conformance/driver_trial.h"
+#include "harness/driver/conformance/trial_requests.h"
 #include "harness/driver/driver_workloads.h"
 
 namespace holdfast::driver {
 namespace {
 
 constexpr uint32_t kWorkloadSession = 10'000;
-constexpr uint32_t kWorkloadTrialMs = 60'000;
 
 std::string ProblemOf(const absl::Status& status) { return std::string(status.message()); }
 
@@ -26,7 +26,7 @@ std::string Mismatch(const std::string& problem, const check::Rows& expected, co
 
 absl::StatusOr<check::Rows> ContentOf(LiveSystem* system, uint32_t space) {
   Request request;
-  request.set_deadline_ms(kWorkloadTrialMs);
+  request.set_deadline_ms(kTrialPatienceMs);
   request.mutable_content()->set_space(space);
   const absl::StatusOr<Answer> answer = system->Ask(request);
   if (!answer.ok()) return answer.status();
@@ -41,7 +41,7 @@ absl::StatusOr<check::Rows> Fill(LiveSystem* system, uint32_t space) {
   std::string refusal;
   for (uint32_t i = 0; i < kCommands; ++i) {
     Request request;
-    request.set_deadline_ms(kWorkloadTrialMs);
+    request.set_deadline_ms(kTrialPatienceMs);
     request.mutable_native()->set_space(space);
     request.mutable_native()->set_seed(space * kCommands + i);
     const Description& offered = system->description();
@@ -77,10 +77,10 @@ std::string DriverTrial::CheckLists() {
   for (const Case& tried : cases) {
     const bool is_slow_and_large = &tried != cases;
     const absl::StatusOr<Answer> answer =
-        system_->Ask(TransactRequest({.session = kWorkloadSession,
-                                      .steps = tried.steps,
-                                      .pause_ms = is_slow_and_large ? 10U : 0,
-                                      .padding_bytes = is_slow_and_large ? 10'000U : 0}));
+        system_->Ask(WithPatience(TransactRequest({.session = kWorkloadSession,
+                                                   .steps = tried.steps,
+                                                   .pause_ms = is_slow_and_large ? 10U : 0,
+                                                   .padding_bytes = is_slow_and_large ? 10'000U : 0})));
     if (!answer.ok()) return ProblemOf(answer.status());
     const std::string read = absl::StrCat("[", absl::StrJoin(answer->transact().lists(), "] ["), "]");
     if (read != tried.read)
@@ -89,7 +89,7 @@ std::string DriverTrial::CheckLists() {
   }
   Request request;
   request.mutable_lists();
-  const absl::StatusOr<Answer> answer = system_->Ask(request);
+  const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
   if (!answer.ok()) return ProblemOf(answer.status());
   Rows lists = RowsByKey(answer->lists());
   std::erase_if(lists, [](const auto& list) { return list.second.empty(); });
@@ -103,7 +103,7 @@ std::string DriverTrial::CheckCounters() {
     request.mutable_count()->set_session(kWorkloadSession + 1);
     request.mutable_count()->set_key("c1");
     request.mutable_count()->set_times(times);
-    const absl::StatusOr<Answer> answer = system_->Ask(request);
+    const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
     if (!answer.ok()) return ProblemOf(answer.status());
     sum += times;
     const int64_t value = answer->count().value();
@@ -112,7 +112,7 @@ std::string DriverTrial::CheckCounters() {
   }
   Request request;
   request.mutable_counters();
-  const absl::StatusOr<Answer> answer = system_->Ask(request);
+  const absl::StatusOr<Answer> answer = system_->Ask(WithPatience(request));
   if (!answer.ok()) return ProblemOf(answer.status());
   return Mismatch("`counters` does not show what was counted", {{"c1", absl::StrCat(sum)}},
                   RowsByKey(answer->counters()));

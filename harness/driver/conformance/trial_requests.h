@@ -14,6 +14,13 @@
 namespace holdfast::driver {
 
 inline constexpr uint32_t kTrialSessions = 4;
+// A wait ends after this time only so that a trial does not hang. A slow machine must not make a driver wrong.
+inline constexpr uint32_t kTrialPatienceMs = 60'000;
+
+inline Request WithPatience(Request request) {
+  request.set_deadline_ms(kTrialPatienceMs);
+  return request;
+}
 
 inline int64_t TrialMs() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now().time_since_epoch())

@@ -179,9 +179,9 @@ class FloodsLog(Driver):
 
 class AnswersTwice(Driver):
     def _write(self, answer):
-        super()._write(answer)
-        if "scan" in answer:
-            super()._write(answer)
+        # Both answers arrive together, so that the second one is not noticed in a later part of the trial.
+        with self._output:
+            os.write(sys.stdout.fileno(), (json.dumps(answer) + "\n").encode() * (2 if "scan" in answer else 1))
 
 
 class AnswersStrangers(Driver):
@@ -194,7 +194,7 @@ class ForgetsOutcome(Driver):
         super()._write({"id": answer["id"], "scan": answer["scan"]} if "scan" in answer else answer)
 
 
-class SaysFailAfterTimeOut(Driver):
+class SaysFailAfterTimeOut(Unwatched):
     """The classic mistake: no answer is taken for a refusal."""
 
     def invoke(self, call, deadline):

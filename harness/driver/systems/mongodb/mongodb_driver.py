@@ -38,7 +38,7 @@ else:
     from mongodb_content import Content, database_of
     from mongodb_sample import KINDS, Sample
     from mongodb_script import Script
-    from mongodb_set import MAINTENANCE, NAME, OPTIONS, PARAMETERS, PROCEDURES, ReplicaSet, only, reason
+    from mongodb_set import ELECTION_TIMEOUT, MAINTENANCE, NAME, OPTIONS, PARAMETERS, PROCEDURES, ReplicaSet, only, reason
     from pymongo.errors import OperationFailure, PyMongoError, ServerSelectionTimeoutError, WriteConcernError
     from pymongo.read_concern import ReadConcern
 
@@ -100,7 +100,7 @@ class MongoDriver(Driver):
             words = [word + ",127.0.0.1" if word.startswith("--bind_ip=") else word for word in words]
         if self.sample is None and call.user_backup and call.user_backup.covers != "covers_missing":
             self.sample = Sample(call.user_backup.covers)
-        words += [f"--{flag}={value}" for flag, value in self.settings.items() if flag not in self.tuning]
+        words += [f"--{flag}={value}" for flag, value in self.settings.items() if flag not in (*self.tuning, ELECTION_TIMEOUT)]
         return pb.NodeCommand(prepare=[pb.Command(["mkdir", "-p", "data"])], command=pb.Command(words),
                               ready=pb.NodeCommand.Ready("tcp", "main"),
                               env={"PYTHONPATH": os.environ.get("PYTHONPATH", "")})  # for mongodb_resync.py

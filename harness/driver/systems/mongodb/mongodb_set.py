@@ -47,6 +47,8 @@ FIXED_PARAMETERS = {
     "numInitialSyncAttempts": "1000",  # A member ends when it has used them up, for example in a partition.
     "transactionLifetimeLimitSeconds": "10",  # A transaction whose client has given up keeps its locks for so long.
 }
+# Plans do not have this setting. The conformance test of the suite raises it, since it expects no election.
+ELECTION_TIMEOUT = "electionTimeoutMillis"
 
 
 def reason(error: PyMongoError) -> str:
@@ -61,6 +63,7 @@ class ReplicaSet:
         self._clients: dict[bool, Any] = {}  # of the whole set, by whether their writes are retryable
         self._members: dict[int, Any] = {}
         self._may_resync = False
+        self._election_ms = 2000
         self._lock = threading.Lock()
 
     # --- Servers and connections.
@@ -75,6 +78,7 @@ class ReplicaSet:
     def server_words(self, n: int, settings: dict[str, str]) -> list[str]:
         place = self.places[n]
         self._may_resync = settings["resync"] == "on" and len(self.places) > 1
+        self._election_ms = int(settings.get(ELECTION_TIMEOUT, self._election_ms))
         parameters = {**FIXED_PARAMETERS, **{name: settings[name] for name in PARAMETERS}}
         supervisor = [sys.executable, mongodb_resync.__file__] if self._may_resync else []
         return [*supervisor, "mongod", f"--replSet={NAME}", "--dbpath=data", f"--bind_ip={place.host}",
@@ -112,7 +116,7 @@ class ReplicaSet:
 
     def initiation(self) -> Document:
         members = [{"_id": n, "host": self.address(n), "tags": {"n": str(n)}} for n in self.places]
-        settings = {"electionTimeoutMillis": 2000, "heartbeatIntervalMillis": 500}
+        settings = {ELECTION_TIMEOUT: self._election_ms, "heartbeatIntervalMillis": 500}
         return {"replSetInitiate": {"_id": NAME, "members": members, "settings": settings}}
 
     def initiate(self) -> None:
