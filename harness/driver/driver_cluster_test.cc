@@ -12,7 +12,6 @@
 
 #include "google/protobuf/text_format.h"
 #include "harness/driver/driver_system.h"
-#include "harness/driver/host/programs.h"
 #include "harness/driver/reproducer/defect_proof.h"
 #include "harness/run/run_plan.h"
 
@@ -36,12 +35,14 @@ struct Seen final : ClusterObserver {
 class DriverClusterTest : public ::testing::TestWithParam<const char*> {
  protected:
   void SetUp() override {
-    if (std::string(GetParam()) == HOLDFAST_ETCD_DRIVER && !FindProgram("etcd").ok()) GTEST_SKIP() << "no etcd";
     DriverSystem::Options options;
     options.live.program = GetParam();
     options.live.guard_binary = HOLDFAST_GUARD_BINARY;
     options.live.disk_binary = HOLDFAST_DISK_BINARY;
     absl::StatusOr<std::unique_ptr<DriverSystem>> system = DriverSystem::Open(options);
+    if (std::string(GetParam()) == HOLDFAST_ETCD_DRIVER && absl::IsNotFound(system.status())) {
+      GTEST_SKIP() << system.status().message();
+    }
     ASSERT_TRUE(system.ok()) << system.status();
     system_ = *std::move(system);
     plan_.mutable_shape()->set_nodes(system_->capabilities().cluster_sizes.size() > 1 ? 3 : 1);
@@ -65,7 +66,7 @@ class DriverClusterTest : public ::testing::TestWithParam<const char*> {
   }
   // Clients may meet nodes that are just coming back.
   std::string Get() {
-    for (int i = 0; i < 100; ++i) {
+    for (const int64_t end_us = cluster_->NowUs() + 2 * kPatienceUs; cluster_->NowUs() < end_us;) {
       const CallResult result = Do({.kind = history::Kind::kGet, .key = "k"});
       if (result.outcome == history::Outcome::kOk) return result.results.at(0).value.value_or("none");
       cluster_->RunUntil(cluster_->NowUs() + 100'000, nullptr);
@@ -158,6 +159,7 @@ TEST_P(DriverClusterTest, ServersMayStopOverDiskErrorsAndKeepWhatWasConfirmed) {
   ASSERT_TRUE(full.ok()) << full.status();
   Put("kept");
   cluster_->RunUntil(cluster_->NowUs() + kPatienceUs, [&] { return cluster_->disks()->DiskFaultsStruck(1) > 0; });
+  ASSERT_GT(cluster_->disks()->DiskFaultsStruck(1), 0u);
   cluster_->disks()->DisarmDiskFault(1, *full);
   cluster_->RunUntil(cluster_->NowUs() + kPatienceUs, [&] { return std::ranges::count(seen_.events, "down 1") > 0; });
   ASSERT_TRUE(cluster_->Restart(1).ok());
@@ -247,12 +249,12 @@ TEST(PowerLossTest, TakesWhatWasNotSynced) {
   (*system)->nodes().Kill(1);
   ASSERT_TRUE(restart());
   EXPECT_EQ(rows(), 1);
-  int survived = 0;
-  for (uint64_t salt = 1; salt <= 10 && rows() == 1; ++salt, ++survived) {
+  // The salt decides what a loss of power takes.
+  for (uint64_t salt = 1; salt < 10 && rows() == 1; ++salt) {
     ASSERT_TRUE((*system)->nodes().LosePower(1, salt).ok());
     ASSERT_TRUE(restart());
   }
-  EXPECT_LT(survived, 10);
+  EXPECT_EQ(rows(), 0);
 }
 
 TEST(PowerLossTest, AScriptShowsItOnExt4OnlyIfTheServerDoesNotSync) {

@@ -16,6 +16,7 @@ HOLDFAST = os.path.abspath(sys.argv.pop(1))
 SOURCE = Path(__file__).resolve().parents[2]
 EXAMPLES = SOURCE / "harness/driver/example"
 MONGODB = SOURCE / "build/systems/mongodb"
+NO_MONGODB = "build/systems lacks mongodb, which ./dev installs with micromamba"
 PLAN_HEAD = """format_version: 1 seed: 1 clients: 1 skip_epilogue: true
 shape { nodes: 1 replication_factor: 1 tables: 1 tablets_per_table: 1 }
 """
@@ -82,13 +83,13 @@ class ChangesThatCancelOut(InFolder):
     def test_etcd(self) -> None:
         self.check("--system=etcd")
 
-    @unittest.skipUnless(MONGODB.exists(), "./dev test installs MongoDB only where there is micromamba")
+    @unittest.skipUnless(MONGODB.exists(), NO_MONGODB)
     def test_mongodb(self) -> None:
         output = self.check("--system=mongodb", f"--programs={MONGODB}")
         self.assertRegex(output, r"system: mongodb [\d.]+ \(mongodump [\d.]+, mongorestore [\d.]+\)")
 
 
-@unittest.skipUnless(MONGODB.exists(), "./dev test installs MongoDB only where there is micromamba")
+@unittest.skipUnless(MONGODB.exists(), NO_MONGODB)
 class VersionsOfMongodbTools(InFolder):
     def output_with(self, server: str, tools: str) -> str:
         """The programs are stand-ins that only print their versions."""

@@ -24,7 +24,6 @@ namespace holdfast::driver {
 namespace {
 
 namespace fs = std::filesystem;
-constexpr uint16_t kFirstPort = 22'400;
 constexpr auto kPatience = std::chrono::minutes(2);
 
 // Exact, as opposed to a look for the mark: whoever has the directory in its environment or its arguments.
@@ -75,6 +74,8 @@ TEST_P(LeftoversTest, NothingIsLeft) {
     const absl::Status possible = PrivateNetwork::Create(1).status();
     if (!possible.ok()) GTEST_SKIP() << possible;
   }
+  // Other tests take ports below 30,000, and outgoing connections those from 32,768 on.
+  const auto port = static_cast<uint16_t>(30'000 + getpid() % 2'000);
   int ready[2], go[2];
   ASSERT_EQ(pipe(ready), 0);
   ASSERT_EQ(pipe(go), 0);
@@ -88,7 +89,7 @@ TEST_P(LeftoversTest, NothingIsLeft) {
     options.guard_binary = HOLDFAST_GUARD_BINARY;
     options.disk_binary = HOLDFAST_DISK_BINARY;
     options.own_network = GetParam().own_network;
-    options.first_port = kFirstPort;
+    options.first_port = port;
     absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
     const absl::Status started = system.ok() ? (*system)->Start() : system.status();
     const std::string line =
@@ -98,6 +99,7 @@ TEST_P(LeftoversTest, NothingIsLeft) {
     if (system.ok()) system->reset();
     _exit(0);
   }
+  close(ready[1]);  // So the read ends if the child dies.
   std::string directory;
   for (char c = 0; read(ready[0], &c, 1) == 1 && c != '\n';) directory += c;
   ASSERT_TRUE(fs::exists(directory)) << directory;
@@ -107,7 +109,7 @@ TEST_P(LeftoversTest, NothingIsLeft) {
   while (seen < kProcesses && std::chrono::steady_clock::now() < all_started) seen = ProcessesOf(directory);
   EXPECT_GE(seen, kProcesses);
   EXPECT_EQ(HasMounts(directory), process::MountedDisk::Possible().ok());
-  EXPECT_EQ(IsFree(kFirstPort), GetParam().own_network);
+  EXPECT_EQ(IsFree(port), GetParam().own_network);
   if (GetParam().killed) {
     kill(holdfast, SIGKILL);
   } else {
@@ -122,8 +124,8 @@ TEST_P(LeftoversTest, NothingIsLeft) {
   EXPECT_FALSE(fs::exists(directory));
   EXPECT_FALSE(HasMounts(directory));
   EXPECT_EQ(ProcessesOf(directory), 0u);
-  EXPECT_TRUE(IsFree(kFirstPort));
-  for (const int file : {ready[0], ready[1], go[0], go[1]}) close(file);
+  EXPECT_TRUE(IsFree(port));
+  for (const int file : {ready[0], go[0], go[1]}) close(file);
 }
 
 INSTANTIATE_TEST_SUITE_P(Ends, LeftoversTest,

@@ -18,7 +18,7 @@ namespace holdfast::driver {
 namespace {
 
 constexpr uint16_t kPort = 9'000;
-constexpr int kPatienceMs = 20'000;
+constexpr int kPatienceMs = 60'000;
 constexpr int kMomentMs = 300;  // in which nothing must arrive
 
 sockaddr_in AddressOf(uint32_t end) {

@@ -1,6 +1,7 @@
 // What the driver for etcd says of snapshots, compared with what a real member makes of them.
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <fstream>
 #include <string>
@@ -11,6 +12,8 @@
 
 namespace holdfast::driver {
 namespace {
+
+constexpr uint32_t kPatienceMs = 60'000;
 
 class EtcdDriverTest : public ::testing::Test {
  protected:
@@ -31,7 +34,8 @@ class EtcdDriverTest : public ::testing::Test {
     Ask(connect);
   }
 
-  Answer Ask(const Request& request) {
+  Answer Ask(Request request) {
+    request.set_deadline_ms(kPatienceMs);
     const absl::StatusOr<Answer> answer = system_->Ask(request);
     EXPECT_TRUE(answer.ok()) << answer.status();
     return answer.value_or(Answer());
@@ -58,7 +62,6 @@ class EtcdDriverTest : public ::testing::Test {
     save.mutable_snapshot()->set_node(1);
     save.mutable_snapshot()->set_path(path);
     const int64_t claimed = Ask(save).snapshot().revision();
-    constexpr uint32_t kPatienceMs = 60'000;
     const absl::Status restored = system_->Restore(path, kPatienceMs);
     EXPECT_TRUE(restored.ok()) << restored;
     Request scan;
@@ -92,11 +95,12 @@ TEST_F(EtcdDriverTest, TheRevisionIsFoundInATreeOfManyPages) {
 }
 
 TEST(EtcdSnapshotFileTest, OtherFilesHaveNoRevision) {
-  const std::string path = testing::TempDir() + "/no-snapshot";
+  const std::string path = testing::TempDir() + "/no-snapshot-" + std::to_string(getpid());
   for (const std::string& content : {std::string(), std::string("text"), std::string(100'000, '\xff')}) {
     std::ofstream(path) << content;
     EXPECT_EQ(etcd::RevisionOfSnapshot(path), 0);
   }
+  unlink(path.c_str());
   EXPECT_EQ(etcd::RevisionOfSnapshot("/no/such/file"), 0);
 }
 

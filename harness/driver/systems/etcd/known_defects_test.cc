@@ -16,6 +16,7 @@ namespace holdfast::driver {
 namespace {
 
 constexpr char kVersion[] = "3.4.23";  // The second defect was corrected in 3.4.25.
+constexpr uint32_t kPatienceMs = 60'000;
 
 class KnownDefectsTest : public ::testing::Test {
  protected:
@@ -35,7 +36,8 @@ class KnownDefectsTest : public ::testing::Test {
     ASSERT_TRUE(started.ok()) << started;
   }
 
-  Answer Ask(const Request& request) {
+  Answer Ask(Request request) {
+    request.set_deadline_ms(kPatienceMs);
     const absl::StatusOr<Answer> answer = system_->Ask(request);
     EXPECT_TRUE(answer.ok()) << answer.status();
     return answer.value_or(Answer());
@@ -55,9 +57,9 @@ class KnownDefectsTest : public ::testing::Test {
     op->set_value(value);
     return request;
   }
-  void RunFor(std::chrono::milliseconds time) {
-    const auto end = std::chrono::steady_clock::now() + time;
-    while (std::chrono::steady_clock::now() < end) system_->channel().Run(50);
+  void RunUntil(const std::function<bool()>& is_done) {
+    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPatienceMs);
+    while (!is_done() && std::chrono::steady_clock::now() < end) system_->channel().Run(50);
   }
 
   std::unique_ptr<LiveSystem> system_;
@@ -81,7 +83,7 @@ TEST_F(KnownDefectsTest, ARestoreRemovesTheKeyThatIsNamedLikeAMembersId) {
   request.mutable_snapshot()->set_node(1);
   request.mutable_snapshot()->set_path(path);
   Ask(request);
-  const absl::Status restored = system_->Restore(path, 60'000);
+  const absl::Status restored = system_->Restore(path, kPatienceMs);
   ASSERT_TRUE(restored.ok()) << restored;
   request.mutable_scan()->set_node(1);
   std::vector<std::string> keys;
@@ -108,12 +110,12 @@ TEST_F(KnownDefectsTest, AWatchGoesBackInTimeWhenItsMemberCatchesUpByASnapshot) 
       [&](const Answer& news) {
         for (const WatchNews::Event& event : news.watch().events()) revisions.push_back(event.row().revision());
       });
-  RunFor(std::chrono::milliseconds(500));
+  RunUntil([&] { return answered; });
   ASSERT_TRUE(answered);
   constexpr uint32_t kSessions = 16;
   for (uint32_t session = 1; session <= kSessions; ++session) Connect(session, leader);
   for (int i = 0; i < 5; ++i) Ask(Put(1, "k", std::to_string(i)));
-  RunFor(std::chrono::milliseconds(500));
+  RunUntil([&] { return revisions.size() >= 5; });
   EXPECT_EQ(revisions.size(), 5u);
   system_->nodes().Pause(follower);
   // More than the leader keeps in its log for the follower.
@@ -131,7 +133,7 @@ TEST_F(KnownDefectsTest, AWatchGoesBackInTimeWhenItsMemberCatchesUpByASnapshot) 
   while (open > 0) system_->channel().Run(100);
   Ask(Put(1, "k", "last"));
   system_->nodes().Resume(follower);
-  RunFor(std::chrono::seconds(6));
+  RunUntil([&] { return !std::is_sorted(revisions.begin(), revisions.end()); });
   EXPECT_FALSE(std::is_sorted(revisions.begin(), revisions.end()))
       << "the watch saw " << testing::PrintToString(revisions) << ", and old events must come again";
 }
