@@ -31,10 +31,9 @@ constexpr size_t kErrorHeadBytesMax = 8 << 10;
 constexpr size_t kErrorTailBytesMax = 8 << 10;
 // A child that closed its side is about to end.
 constexpr int kReapPollsMax = 2'000;
-// Stacks come within milliseconds, unless the machine is busy.
-constexpr int kFirstStackMs = 1'000;
-constexpr int kNextStackMs = 100;
-constexpr int kStackReadsMax = 200;
+// Stacks come within milliseconds, unless the machine is busy. A thread that can't be interrupted never writes its own.
+constexpr std::chrono::seconds kStacksTimeMax(10);
+constexpr int kStackPollMs = 100;
 
 // False at the end of the stream, or on any error.
 bool SendAll(int fd, const char* bytes, size_t size) {
@@ -168,12 +167,13 @@ std::optional<std::string> ChildProcess::TakeReply() {
 void ChildProcess::CollectStacks() {
   if (pid_ == 0 || errors_ < 0) return;
   ReadErrors();
-  RequestStacks(pid_);
-  pollfd errors = {errors_, POLLIN, 0};
-  int wait_ms = kFirstStackMs;
-  for (int reads = 0; reads < kStackReadsMax && errors_ >= 0 && poll(&errors, 1, wait_ms) > 0; ++reads) {
+  stacks_ended_ = 0;
+  const int threads = RequestStacks(pid_);
+  const auto give_up = std::chrono::steady_clock::now() + kStacksTimeMax;
+  while (errors_ >= 0 && stacks_ended_ < threads && std::chrono::steady_clock::now() < give_up) {
+    pollfd errors = {errors_, POLLIN, 0};
+    poll(&errors, 1, kStackPollMs);
     ReadErrors();
-    wait_ms = kNextStackMs;
   }
 }
 
@@ -213,8 +213,9 @@ ChildProcess::End ChildProcess::Reap() {
   ReadErrors();
   End end{HowEnded(status), WIFSIGNALED(status) ? WTERMSIG(status) : 0, {}};
   const std::string gap = error_tail_.size() == kErrorTailBytesMax ? "\n[...]\n" : "";
-  for (const absl::string_view line :
-       absl::StrSplit(absl::StrCat(error_head_, gap, error_tail_), '\n', absl::SkipEmpty())) {
+  std::string text = absl::StrCat(error_head_, gap, error_tail_);
+  std::erase(text, kEndOfStack);
+  for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
     end.lines.push_back(history::ReadableText({line.data(), line.size()}));
   }
   return end;
@@ -231,6 +232,7 @@ void ChildProcess::ReadErrors() {
       errors_ = -1;
       return;
     }
+    stacks_ended_ += std::count(buffer, buffer + count, kEndOfStack);
     const size_t to_head = std::min(static_cast<size_t>(count), kErrorHeadBytesMax - error_head_.size());
     error_head_.append(buffer, to_head);
     error_tail_.append(buffer + to_head, static_cast<size_t>(count) - to_head);

@@ -72,6 +72,7 @@ class ChildProcess {
   std::string received_;
   std::string error_head_;  // the first bytes of stderr, and the last
   std::string error_tail_;
+  int64_t stacks_ended_ = 0;  // since they were last asked for
 };
 
 }  // namespace holdfast::campaign

@@ -5,13 +5,17 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <string>
+#include <utility>
 
+#include "harness/campaign/workers/worker_pool.h"
 #include "sut/base/check.h"
 
 namespace holdfast::campaign {
@@ -76,34 +80,42 @@ TEST(IsolatedTest, AnExitIsACrashThatNamesItsStatus) {
 }
 
 TEST(IsolatedTest, AHangIsACrashAndItsProcessIsGone) {
-  int pids[2];
-  ASSERT_EQ(pipe(pids), 0);
   const run::Result result = ResultOf(
-      [&]() -> TrialReport {
-        const pid_t pid = getpid();
-        if (write(pids[1], &pid, sizeof pid) != sizeof pid) _exit(1);
+      []() -> TrialReport {
         while (true) pause();
       },
       {.timeout_ms = kShortTimeoutMs, .should_stop = nullptr});
   EXPECT_EQ(result.verdict(), run::Result::CRASHED);
   ASSERT_EQ(result.violations_size(), 1);
   EXPECT_EQ(result.violations(0).checker(), "hang");
-  pid_t pid = 0;
-  ASSERT_EQ(read(pids[0], &pid, sizeof pid), static_cast<ssize_t>(sizeof pid));
-  EXPECT_EQ(kill(pid, 0), -1);
-  EXPECT_EQ(errno, ESRCH);
-  close(pids[0]);
-  close(pids[1]);
+  EXPECT_EQ(waitpid(-1, nullptr, WNOHANG), -1);
+  EXPECT_EQ(errno, ECHILD);
 }
 
 // Not inlined, so that the stack names it.
-[[gnu::noinline]] TrialReport HangForEver() {
+[[gnu::noinline]] TrialReport HangForEver(int arrived) {
+  if (write(arrived, "!", 1) != 1) _exit(1);
   while (true) pause();
 }
 
 TEST(IsolatedTest, AHangIsReportedWithTheStacksOfItsThreads) {
-  const run::Result result =
-      ResultOf([] { return HangForEver(); }, {.timeout_ms = kShortTimeoutMs, .should_stop = nullptr});
+  int arrived[2];
+  ASSERT_EQ(pipe(arrived), 0);
+  // The pool asks for its second number before it looks at the time, and waits there until the first run hangs.
+  bool is_first = true;
+  const auto next = [&]() -> std::optional<uint64_t> {
+    if (std::exchange(is_first, false)) return 0;
+    char byte = 0;
+    EXPECT_EQ(read(arrived[0], &byte, 1), 1);
+    return std::nullopt;
+  };
+  run::Result result;
+  const Runs runs{.next = next,
+                  .run = [&](uint64_t) { return HangForEver(arrived[1]); },
+                  .done = [&](uint64_t, const TrialReport& report) { result = report.result(); }};
+  EXPECT_TRUE(RunMany({.jobs = 2, .timeout_ms = kShortTimeoutMs}, runs).ok());
+  close(arrived[0]);
+  close(arrived[1]);
   EXPECT_THAT(Evidence(result), HasSubstr("stack of thread"));
   EXPECT_THAT(Evidence(result), HasSubstr("HangForEver"));
 }
@@ -123,11 +135,12 @@ TEST(IsolatedTest, OfMuchOutputTheFirstAndTheLastLinesAreKeptAsPrintableText) {
 }
 
 TEST(IsolatedTest, AStopEndsARunThatWouldGoOn) {
+  int asked = 0;  // The first question comes before the run begins.
   const absl::StatusOr<TrialReport> report = RunIsolated(
       []() -> TrialReport {
         while (true) pause();
       },
-      {.timeout_ms = 60'000, .should_stop = [] { return true; }});
+      {.timeout_ms = 60'000, .should_stop = [&asked] { return ++asked > 1; }});
   EXPECT_TRUE(absl::IsCancelled(report.status())) << report.status();
 }
 

@@ -37,6 +37,7 @@ void WriteStack(int) {
     size = std::snprintf(line, sizeof line, "  %s\n", known ? symbol : "(unknown function)");
     if (write(STDERR_FILENO, line, static_cast<size_t>(size)) < 0) break;
   }
+  [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, &kEndOfStack, 1);
   errno = error;
 }
 
@@ -53,13 +54,16 @@ void InstallStackDump() {
   sigaction(kStackSignal, &action, nullptr);
 }
 
-void RequestStacks(pid_t pid) {
+int RequestStacks(pid_t pid) {
+  int asked = 0;
   std::error_code error;
   const std::string tasks = "/proc/" + std::to_string(pid) + "/task";
   for (const auto& entry : std::filesystem::directory_iterator(tasks, error)) {
     int thread = 0;
-    if (absl::SimpleAtoi(entry.path().filename().string(), &thread)) syscall(SYS_tgkill, pid, thread, kStackSignal);
+    if (!absl::SimpleAtoi(entry.path().filename().string(), &thread)) continue;
+    if (syscall(SYS_tgkill, pid, thread, kStackSignal) == 0) ++asked;
   }
+  return asked;
 }
 
 }  // namespace holdfast::campaign

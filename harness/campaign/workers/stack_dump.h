@@ -11,11 +11,15 @@
 
 namespace holdfast::campaign {
 
+// A thread writes this after the last line of its stack.
+inline constexpr char kEndOfStack = '\f';
+
 // To be called once, in the process that may hang.
 void InstallStackDump();
 
-// Asks each thread of the process for its stack. REQUIRES: the process has called InstallStackDump.
-void RequestStacks(pid_t pid);
+// Asks each thread of the process for its stack, and returns how many it has asked. REQUIRES: the process has called
+// InstallStackDump.
+int RequestStacks(pid_t pid);
 
 }  // namespace holdfast::campaign
 

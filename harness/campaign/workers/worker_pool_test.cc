@@ -31,7 +31,7 @@ struct Numbers {
                                  [this](uint64_t number, TrialReport report) {
                                    EXPECT_TRUE(reports.emplace(number, std::move(report)).second)
                                        << number << " came twice";
-                                   if (done_ms > 0) poll(nullptr, 0, done_ms);
+                                   if (on_done) on_done(number);
                                  },
                              .go_on = [this] { return reports.size() < stop_after; }});
   }
@@ -39,7 +39,7 @@ struct Numbers {
   const uint64_t count;
   std::map<uint64_t, TrialReport> reports;
   size_t stop_after = SIZE_MAX;
-  int done_ms = 0;
+  std::function<void(uint64_t)> on_done;
 };
 
 TrialReport Square(uint64_t number) {
@@ -141,10 +141,25 @@ TEST(WorkerPoolTest, AChildThatSomebodyElseKillsSaysNothingOfTheCluster) {
 }
 
 TEST(WorkerPoolTest, ASlowReaderDoesNotMakeRunsLookHung) {
-  Numbers numbers(6);
-  numbers.done_ms = 400;
-  ASSERT_TRUE(numbers.Run({.jobs = 3, .timeout_ms = 300}, Square).ok());
-  ASSERT_EQ(numbers.reports.size(), 6u);
+  constexpr int kTimeoutMs = 3'000;
+  int go[2];
+  ASSERT_EQ(pipe(go), 0);
+  // The second run can't end before the reader has spent more than the time-out on the first one.
+  const auto work = [&go](uint64_t number) {
+    char byte = 0;
+    if (number == 1 && read(go[0], &byte, 1) != 1) abort();
+    return Square(number);
+  };
+  Numbers numbers(2);
+  numbers.on_done = [&go](uint64_t number) {
+    if (number != 0) return;
+    poll(nullptr, 0, kTimeoutMs + 100);
+    EXPECT_EQ(write(go[1], "!", 1), 1);
+  };
+  ASSERT_TRUE(numbers.Run({.jobs = 2, .timeout_ms = kTimeoutMs}, work).ok());
+  close(go[0]);
+  close(go[1]);
+  ASSERT_EQ(numbers.reports.size(), 2u);
   for (const auto& [number, report] : numbers.reports)
     EXPECT_EQ(report.result().verdict(), run::Result::PASS) << number;
 }
