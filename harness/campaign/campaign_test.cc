@@ -57,8 +57,10 @@ class CampaignTest : public ::testing::Test {
   static Options DefaultOptions() {
     Options options;
     options.system = TestSystem();
-    options.pool.jobs = 2;
-    options.minimize_ms_max = 20'000;
+    // Causes are told apart by the smallest plans of their first findings. So the speed of the machine must neither end
+    // the search for those, nor decide which of two runs is the first.
+    options.pool.jobs = 1;
+    options.minimize_ms_max = 3'600'000;
     return options;
   }
 
@@ -155,13 +157,9 @@ TEST_F(CampaignTest, ADefectThatIsReportedInSeveralFormsIsOneCause) {
 
 TEST_F(CampaignTest, ThreeDefectsAreThreeCausesThoughOneJudgeReportsTwoOfThem) {
   // A plan ends with its first violation. Among those of this seed, each defect is the first one to show at least once.
-  // Causes are told apart by their smallest plans, so the speed of the machine must not end the search for those.
-  Options to_the_end = DefaultOptions();
-  to_the_end.minimize_ms_max = 3'600'000;
   const Campaign campaign =
       Run(Folder("a"),
-          SettingsOf(5, 50, {"request-table-not-in-snapshot", "complete-on-first-tablet", "missing-file-skipped"}),
-          to_the_end);
+          SettingsOf(5, 50, {"request-table-not-in-snapshot", "complete-on-first-tablet", "missing-file-skipped"}));
   EXPECT_EQ(campaign.causes_size(), 3) << campaign.DebugString();
 }
 
@@ -170,10 +168,13 @@ TEST_F(CampaignTest, AResumedCampaignComesToTheSameAsOneThatRanThrough) {
   const Campaign whole = Run(Folder("whole"), settings);
   EXPECT_EQ(whole.verdict(), Campaign::PASS) << whole.headline();
   Options interrupted = DefaultOptions();
-  int asked = 0;
-  interrupted.should_stop = [&asked] { return ++asked > 12; };
+  interrupted.pool.jobs = 2;
+  uint64_t done = 0;
+  interrupted.on_progress = [&done](const Progress::State& state) { done = state.done; };
+  interrupted.should_stop = [&done] { return done >= 6; };
   const Campaign first = Run(Folder("parts"), settings, interrupted);
   EXPECT_FALSE(first.finished());
+  EXPECT_EQ(first.plans(), 6u);
   const Campaign rest = Run(Folder("parts"), {}, DefaultOptions(), /*resume=*/true);
   EXPECT_TRUE(rest.finished());
   EXPECT_EQ(rest.resumed(), 1u);

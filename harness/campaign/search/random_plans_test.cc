@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "harness/run/testing/test_system.h"
+#include "sut/base/prng.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -98,11 +99,10 @@ TEST(RandomPlansTest, AnotherSeedGivesOtherRuns) {
 TEST(RandomPlansTest, TheSelfCheckFailsWhenARealClockIsLetIn) {
   Options options = OptionsOf(11, 1, 1);
   options.settings.set_self_check_every(1);
-  // The last bits of a real clock, as a node would see them that read it.
-  sim::SimulatedSystem leaking({.clock_skew_us = [] {
-    const auto now = std::chrono::steady_clock::now().time_since_epoch();
-    return std::chrono::duration_cast<std::chrono::nanoseconds>(now).count() % 50;
-  }});
+  // Like a real clock, it goes on from one run to the next, but it does so in the same way on every machine.
+  uint64_t readings = 0;
+  sim::SimulatedSystem leaking(
+      {.clock_skew_us = [&readings] { return static_cast<int64_t>(sut::MixBits(++readings) % 50); }});
   options.system = &leaking;
   const Ran ran = RunAll(options);
   ASSERT_EQ(ran.failed.size(), 1u);

@@ -129,7 +129,10 @@ TEST_P(MembershipDeathTest, AnyoneMayDieAtAnyPhase) {
     const std::string crash = absl::StrCat("when { probe: '", GetParam(),
                                            "' } fault { crash { kind: ", nodes == 3 ? "PROCESS_DEATH" : "POWER_LOSS",
                                            " restart_after_us: 700000 } }");
-    for (const char* change : {kReplaceFollower, kReplaceLeader}) RunWith({crash, change}, {.nodes = nodes});
+    for (const char* change : {kReplaceFollower, kReplaceLeader}) {
+      const Result result = RunWith({crash, change}, {.nodes = nodes});
+      EXPECT_THAT(result.timeline(), HasSubstr(absl::StrCat("at probe ", GetParam()))) << nodes << " nodes, " << change;
+    }
   }
 }
 
