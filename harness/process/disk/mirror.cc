@@ -84,6 +84,7 @@ void Mirror::Unmount() {
   if (result != 0 && errno != EINVAL) std::perror(directory_.c_str());
   fuse_session_exit(session_);
   loop_.join();
+  fuse_session_unmount(session_);  // Only this call frees the library's copy of the path.
   fuse_session_destroy(std::exchange(session_, nullptr));
   const std::lock_guard lock(mutex_);
   known_.clear();
