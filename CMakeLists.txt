@@ -14,6 +14,7 @@ endif()
 
 include(HoldfastToolchain)
 include(HoldfastTargets)
+include(HoldfastTests)
 include(CTest)
 
 find_package(absl REQUIRED)

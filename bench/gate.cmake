@@ -8,10 +8,9 @@ if(NOT HOLDFAST_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Release)
   target_compile_definitions(counted_work PRIVATE HOLDFAST_PLATFORM="${HOLDFAST_PLATFORM}")
   target_link_libraries(counted_work PRIVATE holdfast_run holdfast_sim holdfast_plan holdfast_check
     holdfast_generated_histories nlohmann_json::nlohmann_json absl::strings absl::str_format ${CMAKE_DL_LIBS})
-  add_dependencies(tests counted_work)
-  add_test(NAME gate COMMAND python3 -B ${gate}/gate.py --counter=$<TARGET_FILE:counted_work>)
-  add_test(NAME gate_test
-    COMMAND python3 -B ${gate}/gate_test.py --counter=$<TARGET_FILE:counted_work> --holdfast=$<TARGET_FILE:holdfast>)
-  set_tests_properties(gate gate_test PROPERTIES LABELS scenario TIMEOUT 900 PROCESSORS 2)
+  holdfast_command_test(gate LABELS scenario valgrind NEEDS counted_work
+    COMMAND ${HOLDFAST_PYTHON} ${gate}/gate.py --counter=$<TARGET_FILE:counted_work>)
+  holdfast_command_test(gate_test LABELS scenario valgrind NEEDS counted_work
+    COMMAND ${HOLDFAST_PYTHON} ${gate}/gate_test.py --counter=$<TARGET_FILE:counted_work> --holdfast=$<TARGET_FILE:holdfast>)
   set_tests_properties(gate PROPERTIES SKIP_RETURN_CODE 3)
 endif()

@@ -1,4 +1,4 @@
-# One static library a folder, one test binary a folder (labels say which tests are for nights only).
+# One static library a folder. HoldfastTests.cmake declares its tests.
 
 # Three quarters of the compiler's time go into headers, so a unity build compiles up to MOST files of a target together, in
 # units of about the same size. A change of one file compiles its whole unit again, which must stay a matter of seconds.
@@ -10,9 +10,13 @@ function(holdfast_unity_units name most)
   set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${files_per_unit})
 endfunction()
 
-# The compiler takes a fifth less time with -O1. This is for tests, and for code that waits for servers or for a person.
+# The compiler takes a fifth less time with -O1, and under sanitizers a sixth less with -Og. This is for tests, and for code that
+# waits for servers or for a person.
 function(holdfast_optimize_for_build name)
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  if(HOLDFAST_SANITIZE)
+    target_compile_options(${name} PRIVATE -Og)
+  endif()
 endfunction()
 
 # holdfast_library(NAME SRCS ... DEPS ... [FILES_PER_UNIT n] [COLD]): a static library; includes are written from the
@@ -88,54 +92,6 @@ function(holdfast_proto name)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf ${ARG_DEPS})
   if(ARG_COLD)
     holdfast_optimize_for_build(${name})
-  endif()
-endfunction()
-
-# Builds what the tests need that run with every change; benchmarks and the programs of nightly tests are left out.
-add_custom_target(tests)
-
-# holdfast_test(NAME SRCS ... DEPS ... [LABELS ...] [TIMEOUT s] [PARTS NAME=FILTER ...]): a GoogleTest binary that ctest runs as
-# one test, or as one for each part, so that long parts run side by side. FILTER is that of GoogleTest. Tests read their data
-# files below the folder that holdfast_test was called in (HOLDFAST_TEST_DATA).
-function(holdfast_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SRCS;DEPS;LABELS;PARTS" ${ARGN})
-  add_executable(${name} ${ARG_SRCS})
-  holdfast_unity_units(${name} 16)
-  holdfast_optimize_for_build(${name})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
-  target_compile_definitions(${name} PRIVATE HOLDFAST_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}")
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
-  if(NOT ARG_PARTS)
-    set(ARG_PARTS ${name}=*)
-  endif()
-  set(parts)
-  foreach(part ${ARG_PARTS})
-    string(REGEX MATCH "^([^=]+)=(.+)$" matched "${part}")
-    add_test(NAME ${CMAKE_MATCH_1} COMMAND ${name} --gtest_filter=${CMAKE_MATCH_2})
-    list(APPEND parts ${CMAKE_MATCH_1})
-  endforeach()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
-  if(HOLDFAST_SANITIZE)
-    math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")
-  endif()
-  if(NOT ARG_LABELS)
-    set(ARG_LABELS unit)
-  endif()
-  # ./dev test has two places for each core. Tests that compute take both; those of servers wait most of the time, take one, and
-  # begin first.
-  if("server" IN_LIST ARG_LABELS)
-    set(processors 1)
-    set(cost 1000)
-  else()
-    set(processors 2)
-    set(cost 10)
-  endif()
-  set_tests_properties(${parts} PROPERTIES
-    LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} PROCESSORS ${processors} COST ${cost})
-  if(NOT "nightly" IN_LIST ARG_LABELS)
-    add_dependencies(tests ${name})
   endif()
 endfunction()
 

@@ -31,5 +31,6 @@ if(HOLDFAST_SANITIZE)
   # Two checks take nearly half of the compiler's time and bring little: the address sanitizer reports what reads through a
   # null pointer, and our processors read at any address.
   add_compile_options(-fsanitize=${HOLDFAST_SANITIZE} -fno-sanitize=null,alignment -fno-sanitize-recover=all)
-  add_link_options(-fsanitize=${HOLDFAST_SANITIZE})
+  # With GCC's shared libraries, UBSan ignores log_path, by which the reports of child processes reach the test.
+  add_link_options(-fsanitize=${HOLDFAST_SANITIZE} "$<$<CXX_COMPILER_ID:GNU>:-static-libasan;-static-libubsan>")
 endif()

@@ -1,6 +1,3 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
-add_test(NAME docs_reference
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/write_reference.py --check $<TARGET_FILE:holdfast>)
-add_test(NAME docs_guides COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/tools/guides_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(docs_reference docs_guides PROPERTIES LABELS scenario TIMEOUT 900)
+set(tools ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/tools)
+holdfast_command_test(docs_reference LABELS scenario COMMAND ${tools}/write_reference.py --check $<TARGET_FILE:holdfast>)
+holdfast_command_test(docs_guides LABELS scenario COMMAND ${tools}/guides_test.py $<TARGET_FILE:holdfast>)

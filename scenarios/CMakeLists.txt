@@ -1,8 +1,5 @@
-include(GoogleTest)
-
 # Under sanitizers everything takes many times longer; there the point is that each kind of run is made at all.
 if(HOLDFAST_SANITIZE)
-  set(property_plans 8)
   set(determinism_plans 1)
   set(campaign_plans 40)
   set(self_check_plans 15)
@@ -13,7 +10,6 @@ if(HOLDFAST_SANITIZE)
   set(schedule_stride 40)
   set(some_points --every=10)
 else()
-  set(property_plans 40)
   set(determinism_plans 3)
   set(campaign_plans 150)
   set(self_check_plans 60)
@@ -32,7 +28,6 @@ holdfast_library(holdfast_scenarios SRCS scenario_run.cc contract_property.cc
   DEPS holdfast_campaign holdfast_arbitrary_plan holdfast_sim holdfast_plan holdfast_faults rapidcheck GTest::gtest absl::statusor absl::strings)
 target_compile_definitions(holdfast_scenarios PUBLIC
   HOLDFAST_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}"
-  HOLDFAST_PROPERTY_PLANS=${property_plans}
   HOLDFAST_DETERMINISM_PLANS=${determinism_plans}
   HOLDFAST_HISTORY_MOMENTS=${history_moments}
   HOLDFAST_SCHEDULE_SEEDS=${schedule_seeds}
@@ -40,19 +35,27 @@ target_compile_definitions(holdfast_scenarios PUBLIC
 
 # --- Properties by theme, regressions and planted bugs: one program, each test by itself in ctest
 
-add_executable(scenario_test mixed_test.cc snapshots_test.cc restores_test.cc network_test.cc determinism_test.cc
-  history_test.cc schedule_test.cc split_test.cc unlucky_test.cc
-  regressions_test.cc bugs_test.cc)
-holdfast_optimize_for_build(scenario_test)
-target_link_libraries(scenario_test PRIVATE holdfast_scenarios GTest::gmock GTest::gtest_main)
-add_dependencies(tests scenario_test)
-# Searching for planted bugs takes its time; that the small plans of regressions/bugs show each bug is tested with every
-# change. The properties by theme take long too and reach nothing that the campaigns below do not reach.
-set(at_night FiveSeeds/*:*.NoPlanBreaksTheContract)
-gtest_discover_tests(scenario_test TEST_FILTER -${at_night} TEST_LIST scenario_tests
-  DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES PROPERTIES LABELS scenario TIMEOUT 900 PROCESSORS 2)
-gtest_discover_tests(scenario_test TEST_FILTER ${at_night} TEST_LIST scenario_hunts
-  DISCOVERY_MODE PRE_TEST NO_PRETTY_VALUES PROPERTIES LABELS nightly TIMEOUT 3600 PROCESSORS 2)
+holdfast_test_program(scenario_test
+  SRCS mixed_test.cc snapshots_test.cc restores_test.cc network_test.cc determinism_test.cc history_test.cc schedule_test.cc
+       split_test.cc unlucky_test.cc regressions_test.cc bugs_test.cc
+  DEPS holdfast_scenarios)
+# ctest asks the program for its tests only after it was linked anew, and each plan is a test.
+file(GLOB plans CONFIGURE_DEPENDS plans/*.textproto regressions/*.plan)
+set_target_properties(scenario_test PROPERTIES LINK_DEPENDS "${plans}")
+# Searching for planted bugs takes its time; that the small plans of regressions/bugs show each bug is tested with every change.
+set(hunts FiveSeeds/*)
+set(properties *.NoPlanBreaksTheContract)
+set(in_short_loop Plans/*:Catalogue/*:${properties})
+holdfast_test_each(scenario_test ${in_short_loop} LABELS scenario short)
+holdfast_test_each(scenario_test -${in_short_loop}:${hunts} LABELS scenario)
+holdfast_test_each(scenario_test ${hunts} LABELS nightly TIMEOUT 3600)
+# Each property of RapidCheck with a new seed.
+holdfast_test_part(properties_of_plans scenario_test ${properties} LABELS nightly TIMEOUT 3600)
+set_tests_properties(properties_of_plans PROPERTIES ENVIRONMENT_MODIFICATION "RC_PARAMS=string_prepend:max_success=400 ")
+foreach(program sut_cql_test holdfast_plan_test holdfast_sim_test)
+  holdfast_test_part(properties_of_${program} ${program} *Property.*:PlanText.* LABELS nightly TIMEOUT 3600)
+  set_tests_properties(properties_of_${program} PROPERTIES ENVIRONMENT_MODIFICATION "RC_PARAMS=string_prepend:max_success=5000 ")
+endforeach()
 
 holdfast_test(include_rules_test SRCS include_rules_test.cc DEPS absl::strings)
 if(HOLDFAST_SANITIZE)
@@ -61,100 +64,95 @@ if(HOLDFAST_SANITIZE)
 endif()
 target_compile_definitions(include_rules_test PRIVATE HOLDFAST_SOURCE="${PROJECT_SOURCE_DIR}")
 
+set(here ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR})
+set(holdfast $<TARGET_FILE:holdfast>)
+set(systems ${PROJECT_SOURCE_DIR}/build/systems)
+
 # --- Another project that uses the installed command. Sanitizers would show nothing new there.
 
 if(NOT HOLDFAST_SANITIZE)
   set(installed ${PROJECT_BINARY_DIR}/installed)
-  add_test(NAME install COMMAND ${CMAKE_COMMAND} --install ${PROJECT_BINARY_DIR} --prefix ${installed})
-  set_tests_properties(install PROPERTIES LABELS scenario FIXTURES_SETUP installed)
-  add_test(NAME example_project COMMAND ${CMAKE_CTEST_COMMAND}
+  holdfast_command_test(install LABELS scenario NEEDS holdfast-installed
+    COMMAND ${CMAKE_COMMAND} --install ${PROJECT_BINARY_DIR} --prefix ${installed})
+  set_tests_properties(install PROPERTIES FIXTURES_SETUP installed)
+  holdfast_command_test(example_project LABELS scenario COMMAND ${CMAKE_CTEST_COMMAND}
     --build-and-test ${CMAKE_CURRENT_SOURCE_DIR}/example ${CMAKE_CURRENT_BINARY_DIR}/example
     --build-generator ${CMAKE_GENERATOR} --build-options -DCMAKE_PREFIX_PATH=${installed}
     --test-command ${CMAKE_CTEST_COMMAND} --output-on-failure)
-  add_test(NAME installed_drivers
+  holdfast_command_test(installed_drivers LABELS scenario
     COMMAND ${PROJECT_SOURCE_DIR}/harness/driver/drivers_test.py ${installed}/bin/holdfast Modules)
-  set_tests_properties(example_project installed_drivers PROPERTIES LABELS scenario FIXTURES_REQUIRED installed)
-  add_test(NAME packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/nightly/packages_test.sh ${PROJECT_BINARY_DIR})
-  set_tests_properties(packages PROPERTIES LABELS nightly TIMEOUT 7200 PROCESSORS 2 SKIP_RETURN_CODE 77)
+  set_tests_properties(example_project installed_drivers PROPERTIES FIXTURES_REQUIRED installed)
+  holdfast_command_test(packages LABELS nightly debootstrap TIMEOUT 7200
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/nightly/packages_test.sh ${PROJECT_BINARY_DIR})
 endif()
 
 # --- What released versions have stored
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME released_files
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/released/open_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(released_files PROPERTIES LABELS "scenario;server" TIMEOUT 900)
-add_dependencies(tests sut-server sut-ctl sut-admin sut-backup sut-cqlsh)
-
-add_test(NAME released_causes
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/released/causes_test.py $<TARGET_FILE:holdfast>)
-add_test(NAME violation_codes COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/codes_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(released_causes violation_codes PROPERTIES LABELS scenario TIMEOUT 900)
+holdfast_command_test(released_files LABELS scenario server NEEDS sut-server sut-ctl sut-admin sut-backup sut-cqlsh
+  COMMAND ${here}/released/open_test.py ${PROJECT_BINARY_DIR})
+holdfast_command_test(released_causes LABELS scenario COMMAND ${here}/released/causes_test.py ${holdfast})
+holdfast_command_test(violation_codes LABELS scenario COMMAND ${here}/codes_test.py ${holdfast})
 
 # --- The command as a person meets it, and a user's own backups
 
-add_test(NAME user_experience
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/user_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(user_experience PROPERTIES LABELS "scenario;server" TIMEOUT 900)
-
-add_test(NAME ordinary_user
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/ordinary_user_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(ordinary_user PROPERTIES LABELS "scenario;server" TIMEOUT 900 SKIP_RETURN_CODE 77)
+holdfast_command_test(user_experience LABELS scenario server COMMAND ${here}/user_test.py ${holdfast})
+holdfast_command_test(ordinary_user LABELS scenario server etcd COMMAND ${here}/ordinary_user_test.py ${holdfast})
 
 # Right and wrong backup commands on real databases, and the sandbox in which they run.
-set(backups ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/backups)
 foreach(system postgres mongodb redis etcd)
-  set(cases ${backups}/backups_test.py $<TARGET_FILE:holdfast> ${system} --programs=${PROJECT_SOURCE_DIR}/build/systems/${system})
-  add_test(NAME backups_${system} COMMAND ${cases})
-  add_test(NAME backups_${system}_long COMMAND ${cases} --duration=10m)
-  set_tests_properties(backups_${system} PROPERTIES LABELS "scenario;server" TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 1000)
-  set_tests_properties(backups_${system}_long PROPERTIES LABELS nightly TIMEOUT 10800 SKIP_RETURN_CODE 77)
+  set(cases ${here}/backups/backups_test.py ${holdfast} ${system} --programs=${systems}/${system})
+  holdfast_command_test(backups_${system} LABELS scenario server ${system} COMMAND ${cases})
+  holdfast_command_test(backups_${system}_long LABELS nightly ${system} TIMEOUT 10800 COMMAND ${cases} --duration=10m)
 endforeach()
-add_test(NAME backups_sandbox COMMAND ${backups}/sandbox_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(backups_sandbox PROPERTIES LABELS "scenario;server" TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 1000)
+holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
 
 # --- Recipes: the commands around them, those that ship, and wrong ones
 
-set(recipes ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/recipes)
-add_test(NAME recipes_folders COMMAND ${recipes}/commands_test.py $<TARGET_FILE:holdfast> Folders)
-add_test(NAME recipes_servers COMMAND ${recipes}/commands_test.py $<TARGET_FILE:holdfast> Servers)
-add_test(NAME recipes_right COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:holdfast> right "--only=^(pg_dump|volumes)$")
-set_tests_properties(recipes_folders PROPERTIES LABELS scenario TIMEOUT 300)
-set_tests_properties(recipes_servers recipes_right PROPERTIES LABELS "scenario;server" TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 1000)
-add_test(NAME recipes_wrong COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:holdfast> wrong)
-set_tests_properties(recipes_wrong PROPERTIES LABELS nightly TIMEOUT 10800 SKIP_RETURN_CODE 77)
+set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
+holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
+holdfast_command_test(recipes_servers LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Servers)
+holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")
+holdfast_command_test(recipes_wrong LABELS nightly postgres TIMEOUT 10800 COMMAND ${recipes_test} wrong)
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb
     valkey-files:valkey ldb backup-engine:rocksdb-11 mariadb-dump mariadb-backup mariadb-binlog mydumper mysqldump:mysql mysql-clone:mysql
     sqlite-backup sqlite-vacuum sqlite-dump)
   string(REGEX MATCH "^[^:]+" recipe ${entry})
   string(REGEX MATCH "[^:]+$" folder ${entry})
-  add_test(NAME recipe_${recipe}_long COMMAND ${recipes}/recipes_test.py $<TARGET_FILE:holdfast> right "--only=^${recipe}$"
-    --duration=10m --programs=${PROJECT_SOURCE_DIR}/build/systems/${folder})
-  set_tests_properties(recipe_${recipe}_long PROPERTIES LABELS nightly TIMEOUT 3600 SKIP_RETURN_CODE 77)
+  file(STRINGS recipes/${recipe}/recipe.textproto system REGEX "^system: ")
+  string(REGEX REPLACE "^system: \"([a-z]+)\".*" "\\1" system "${system}")
+  if(entry MATCHES ":")
+    list(APPEND system ${folder})
+  endif()
+  holdfast_command_test(recipe_${recipe}_long LABELS nightly ${system} TIMEOUT 3600
+    COMMAND ${recipes_test} right "--only=^${recipe}$" --duration=10m --programs=${systems}/${folder})
 endforeach()
 
-# --- What CI does with skipped tests
+# --- The scripts around the tests
 
-add_test(NAME ci_skips COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/.ci/skips_test.py)
-set_tests_properties(ci_skips PROPERTIES LABELS unit)
+holdfast_command_test(ci_skips LABELS unit short COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/.ci/skips_test.py)
+holdfast_command_test(ci_tidy LABELS scenario clang-tidy COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/.ci/tidy_test.py)
+holdfast_command_test(dev_script LABELS unit short COMMAND ${here}/dev_test.py)
+if(HOLDFAST_SANITIZE)
+  add_executable(sanitizer_mistakes ${PROJECT_SOURCE_DIR}/cmake/sanitizers/mistakes.cc)
+  holdfast_command_test(sanitizer_reports LABELS scenario server sqlite short NEEDS sanitizer_mistakes
+    COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/cmake/sanitizers/reports_test.py $<TARGET_FILE:sanitizer_mistakes> ${holdfast})
+endif()
 
 # --- A night on many machines
 
-add_test(NAME nightly_slurm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/nightly/campaign_test.sh)
-set_tests_properties(nightly_slurm PROPERTIES LABELS scenario)
+holdfast_command_test(nightly_slurm LABELS scenario COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/nightly/campaign_test.sh)
 
 # --- Campaigns and crash points, by the command itself
 
-# add_command_test(NAME LABEL TIMEOUT_S ARGUMENT...): passes if `holdfast ARGUMENT...` does.
-add_dependencies(tests holdfast holdfast-programs)
-function(add_command_test name label timeout_s)
-  add_test(NAME ${name} COMMAND holdfast ${ARGN} --out=${CMAKE_BINARY_DIR}/findings/${name})
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout_s} PROCESSORS 2)
+# add_command_test(NAME LABELS TIMEOUT_S ARGUMENT...): passes if `holdfast ARGUMENT...` does.
+function(add_command_test name labels timeout_s)
+  holdfast_command_test(${name} LABELS ${labels} TIMEOUT ${timeout_s}
+    COMMAND ${holdfast} ${ARGN} --out=${CMAKE_BINARY_DIR}/findings/${name})
 endfunction()
 
 # One job each: ctest -j spreads the tests.
-add_command_test(campaign_fixed_seed scenario 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
+add_command_test(campaign_fixed_seed "scenario;short" 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
 add_command_test(campaign_self_check scenario 900 run --plans=${self_check_plans} --seed=20262 --self-check=1 --jobs=1)
 foreach(plan create restore restore-earlier drop install drop-table import recovery restore-twice split)
   add_command_test(enumerate_${plan} scenario 900
@@ -174,13 +172,11 @@ endforeach()
 # Another system behind a driver; this small one is in the tree, and etcd is tested at night.
 add_command_test(system_example scenario 900
   run --system=${PROJECT_SOURCE_DIR}/harness/driver/example/kv_driver.py --plans=6 --seed=20266 --jobs=3)
-add_command_test(system_etcd nightly 7200 run --system=etcd --duration=1h --jobs=4)
-add_test(NAME real_defect_tables COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --table --check)
-set_tests_properties(real_defect_tables PROPERTIES LABELS unit TIMEOUT 60)
+add_command_test(system_etcd "nightly;etcd" 7200 run --system=etcd --duration=1h --jobs=4)
+holdfast_command_test(real_defect_tables LABELS unit short COMMAND ${here}/real/reproduce.py --table --check)
 
 # Every driver with clients alone, where a finding is most likely the driver's mistake. After the colon stands the folder into which
 # ./dev installs a version that Debian lacks.
-set(systems ${PROJECT_SOURCE_DIR}/build/systems)
 foreach(entry etcd mariadb nats postgres redis rocksdb sqlite sqlite:litestream mongodb:mongodb mysql:mysql postgres:postgres-18 redis:redis-8 valkey:valkey)
   string(REGEX MATCH "^[^:]+" system ${entry})
   string(REGEX MATCH "[^:]+$" name ${entry})
@@ -188,17 +184,17 @@ foreach(entry etcd mariadb nats postgres redis rocksdb sqlite sqlite:litestream 
   if(entry MATCHES ":")
     list(APPEND flags --programs=${systems}/${name})
   endif()
-  add_command_test(control_${name} nightly 3600 run ${flags} --profile=control --duration=5m --jobs=2)
+  add_command_test(control_${name} "nightly;${system};${name}" 3600 run ${flags} --profile=control --duration=5m --jobs=2)
   set_tests_properties(control_${name} PROPERTIES SKIP_REGULAR_EXPRESSION "there is no such folder|is not installed")
 endforeach()
 
 # Known defects show by their scripts, and Holdfast itself still finds those that have a stored plan.
-set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=$<TARGET_FILE:holdfast> --check --programs=${systems}/rocksdb-11
+set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=${holdfast} --check --programs=${systems}/rocksdb-11
   --programs=${systems}/litestream
   --programs=${systems}/mongodb --programs=${systems}/mysql --programs=${systems}/postgres-18 --programs=${systems}/redis-8 --programs=${systems}/valkey)
-add_test(NAME real_defects COMMAND ${reproduce})
-add_test(NAME real_defects_by_plans COMMAND ${reproduce} --plans)
-set_tests_properties(real_defects real_defects_by_plans PROPERTIES LABELS nightly TIMEOUT 14400 PROCESSORS 2 SKIP_RETURN_CODE 77)
+set(all_systems etcd litestream mariadb mongodb mysql nats postgres postgres-18 redis redis-8 rocksdb rocksdb-11 sqlite valkey)
+holdfast_command_test(real_defects LABELS nightly ${all_systems} TIMEOUT 14400 COMMAND ${reproduce})
+holdfast_command_test(real_defects_by_plans LABELS nightly ${all_systems} TIMEOUT 14400 COMMAND ${reproduce} --plans)
 
 # Real processes: they wait most of the time, so several plans share a processor.
 add_command_test(process_ten_plans scenario 900 run --cluster=process --plans=${process_plans} --seed=20263 --jobs=5)
@@ -206,6 +202,7 @@ foreach(plan membership lost-disk restore-across-split)
   add_command_test(process_${plan} scenario 900
     run --cluster=process --plan=${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.textproto --repeat=0)
 endforeach()
+set_property(TEST process_restore-across-split APPEND PROPERTY LABELS short)
 set_tests_properties(process_ten_plans process_membership process_lost-disk system_example PROPERTIES PROCESSORS 1)
 add_command_test(campaign_disk scenario 900 run --plans=${self_check_plans} --profile=disk --seed=20263 --jobs=1)
 add_command_test(campaign_tables scenario 900 run --plans=${self_check_plans} --profile=tables --seed=20265 --jobs=1)
@@ -222,13 +219,11 @@ foreach(report etcd-13766:applied-index-in-own-batch yugabyte-23055:delete-durin
   string(REPLACE ":" ";" report ${report})
   list(GET report 0 name)
   list(GET report 1 bug)
-  add_test(NAME report_${name} COMMAND holdfast bugs detect ${CMAKE_CURRENT_SOURCE_DIR}/reports/${name}.plan)
-  set_tests_properties(report_${name} PROPERTIES LABELS scenario TIMEOUT 900 PROCESSORS 2
-    PASS_REGULAR_EXPRESSION "detects .*${bug}")
+  holdfast_command_test(report_${name} LABELS scenario COMMAND ${holdfast} bugs detect ${CMAKE_CURRENT_SOURCE_DIR}/reports/${name}.plan)
+  set_tests_properties(report_${name} PROPERTIES PASS_REGULAR_EXPRESSION "detects .*${bug}")
 endforeach()
-add_test(NAME explain_planted_bugs
-  COMMAND holdfast bugs moments ${CMAKE_CURRENT_SOURCE_DIR}/regressions/bugs --at-least=30)
-set_tests_properties(explain_planted_bugs PROPERTIES LABELS nightly TIMEOUT 3600 PROCESSORS 2)
+holdfast_command_test(explain_planted_bugs LABELS nightly TIMEOUT 3600
+  COMMAND ${holdfast} bugs moments ${CMAKE_CURRENT_SOURCE_DIR}/regressions/bugs --at-least=30)
 
 # The longest tests begin first, so that none of them is left over at the end.
 set_tests_properties(enumerate_recovery enumerate_restore-twice enumerate_install enumerate_create_fail
@@ -258,9 +253,9 @@ foreach(profile snapshots restores network)
 endforeach()
 add_command_test(process_200_plans nightly 7200 run --cluster=process --plans=200 --jobs=4)
 # That bugs are found in processes too; these take a handful of plans each.
-add_test(NAME process_bugs COMMAND holdfast bugs hunt checkpoint-without-flush restore-merges-rows metadata-not-synced
-  manifest-hard-linked --cluster=process --profile=default,disk --budget=10m --jobs=4)
-set_tests_properties(process_bugs PROPERTIES LABELS nightly TIMEOUT 7200)
+holdfast_command_test(process_bugs LABELS nightly TIMEOUT 7200
+  COMMAND ${holdfast} bugs hunt checkpoint-without-flush restore-merges-rows metadata-not-synced manifest-hard-linked
+          --cluster=process --profile=default,disk --budget=10m --jobs=4)
 foreach(plan kill power-loss)
   add_command_test(process_${plan}_all nightly 3600 run --cluster=process --plan-timeout=3000
     --plan=${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}-all.textproto)

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
+#include <algorithm>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -22,8 +23,8 @@ namespace {
 
 using run::Result;
 
-// Plans for each profile, set by the build: fewer under sanitizers.
-constexpr int kPlans = HOLDFAST_PROPERTY_PLANS;
+// A plan takes much longer than a case of another property, so it counts for this many in RapidCheck's max_success.
+constexpr int kCasesPerPlan = 10;
 // RapidCheck has no bound of its own for shrinking; past this one the smallest plan so far is good enough.
 constexpr int kShrinkRunsMax = 400;
 
@@ -68,7 +69,7 @@ run::Counters CheckContract(std::string_view profile_name) {
   metadata.id = metadata.description =
       absl::StrCat("no plan of profile ", std::string(profile_name), " breaks the contract");
   rc::detail::TestParams params = rc::detail::configuration().testParams;
-  params.maxSuccess = kPlans;
+  params.maxSuccess = std::max(1, params.maxSuccess / kCasesPerPlan);
   const rc::detail::TestResult result = rc::detail::checkTestable(
       [&] { property.Check(*plan::ArbitraryPlan(*profile, SimulatedSystem()->capabilities())); }, metadata, params);
   if (!result.is<rc::detail::SuccessResult>()) {

@@ -1,7 +1,7 @@
 // The property that the theme tests share: no plan of a profile breaks the contract of snapshots.
 //
-// RapidCheck draws the plans and shrinks a failing one with the reductions that minimise findings. Its seed is a fresh
-// one, and printed; RC_PARAMS="seed=N" repeats a test. A failure names the file that holds the smallest failing plan.
+// RapidCheck draws the plans and shrinks a failing one with the reductions that minimise findings. Its seed is new only
+// at night, and printed; RC_PARAMS="seed=N" repeats a test. A failure names the file with the smallest failing plan.
 
 #ifndef SCENARIOS_CONTRACT_PROPERTY_H_
 #define SCENARIOS_CONTRACT_PROPERTY_H_

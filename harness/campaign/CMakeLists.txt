@@ -66,5 +66,4 @@ if(HOLDFAST_SANITIZE)
 endif()
 holdfast_test(holdfast_campaign_test SRCS ${tests}
   DEPS holdfast_campaign holdfast_sim holdfast_faults
-  PARTS holdfast_campaign_test=${campaign_tests}
-  TIMEOUT 900)
+  PARTS holdfast_campaign_test=${campaign_tests})

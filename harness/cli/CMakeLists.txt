@@ -26,7 +26,8 @@ if(HOLDFAST_TCMALLOC)
   target_link_libraries(holdfast PRIVATE -Wl,--no-as-needed ${HOLDFAST_TCMALLOC} -Wl,--as-needed)
 endif()
 holdfast_test(holdfast_cli_test SRCS campaign_command_test.cc command_test.cc finding_command_test.cc
-              DEPS holdfast_cli ${HOLDFAST_RE2})
+              DEPS holdfast_cli ${HOLDFAST_RE2} PARTS holdfast_cli_test=-*.APlanNamesItsSystem)
+holdfast_test_part(holdfast_cli_etcd_test holdfast_cli_test *.APlanNamesItsSystem LABELS unit etcd)
 target_compile_definitions(holdfast_cli_test PRIVATE HOLDFAST_BINARY="$<TARGET_FILE:holdfast>")
 add_dependencies(holdfast_cli_test holdfast holdfast-programs)
 

@@ -64,6 +64,12 @@ foreach(file IN LISTS package_files)
   configure_file(sdk/${file} ${PROJECT_BINARY_DIR}/harness/cli/${file} COPYONLY)
 endforeach()
 
+# holdfast_conformance_test(SYSTEM FLAG...): the test SYSTEM_driver, which passes if `holdfast systems test` does.
+function(holdfast_conformance_test system)
+  holdfast_command_test(${system}_driver LABELS scenario server ${system} COMMAND $<TARGET_FILE:holdfast> systems test ${system} ${ARGN})
+  set_tests_properties(${system}_driver PROPERTIES SKIP_REGULAR_EXPRESSION "there is no such folder|is not installed")
+endfunction()
+
 add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)
@@ -74,18 +80,21 @@ holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS
 
 # The trials start many small clusters, some of which wait for drivers that don't answer.
 set(trials *DriverTrialTest.*:*WrongDriverTest.*)
-set(included *IncludedDriverTest.*)
+set(included *IncludedDriverTest.Passes)
 holdfast_test(holdfast_driver_test
   SRCS driver_cluster_test.cc driver_positions_test.cc conformance/driver_trial_test.cc host/leftovers_test.cc host/private_network_test.cc
        text_bytes_test.cc
   DEPS holdfast_driver_cluster holdfast_run
-  PARTS holdfast_driver_trial_test=${trials} holdfast_driver_test=-${trials}:${included}
-        holdfast_mongodb_driver_test=${included}/mongodb holdfast_postgres_driver_test=${included}/postgres*
-        holdfast_valkey_driver_test=${included}/valkey:${included}/redis
-        holdfast_other_drivers_test=${included}-*/mongodb:*/postgres*:*/valkey:*/redis
-  LABELS server TIMEOUT 900)
+  PARTS holdfast_driver_trial_test=${trials} holdfast_driver_test=-${trials}:${included}/*:VersionsTest.*
+  LABELS server)
+foreach(system etcd mongodb nats valkey)
+  holdfast_test_part(holdfast_${system}_conformance_test holdfast_driver_test ${included}/${system} LABELS server ${system})
+endforeach()
+holdfast_test_part(holdfast_redis_conformance_test holdfast_driver_test ${included}/redis:VersionsTest.* LABELS server redis redis-8)
+holdfast_test_part(holdfast_postgres_conformance_test holdfast_driver_test ${included}/postgres*:${included}/example
+  LABELS server postgres postgres-18)
 # Members of a replica set that wait two seconds for a processor hold an election, which the test would take for a mistake.
-set_tests_properties(holdfast_mongodb_driver_test PROPERTIES RUN_SERIAL ON)
+set_tests_properties(holdfast_mongodb_conformance_test PROPERTIES RUN_SERIAL ON)
 target_compile_definitions(holdfast_driver_test PRIVATE HOLDFAST_GUARD_BINARY="$<TARGET_FILE:holdfast-guard>"
                                                         HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>"
                                                         HOLDFAST_PYTHON_DRIVERS="${PROJECT_BINARY_DIR}/harness/cli"
@@ -93,16 +102,15 @@ target_compile_definitions(holdfast_driver_test PRIVATE HOLDFAST_GUARD_BINARY="$
                                                         HOLDFAST_NATS_DRIVER="$<TARGET_FILE:holdfast-driver-nats>")
 add_dependencies(holdfast_driver_test holdfast-guard holdfast-disk holdfast-driver-etcd holdfast-driver-nats)
 
-# Debian's Python has the modules of Debian's packages.
-set(python /usr/bin/python3 -B)
-add_test(NAME driver_sdk COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sdk/sdk_test.py)
-add_test(NAME driver_sdk_messages COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/sdk/write_messages.py --check)
-set_tests_properties(driver_sdk driver_sdk_messages PROPERTIES LABELS unit TIMEOUT 300)
-add_test(NAME drivers COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/drivers_test.py $<TARGET_FILE:holdfast>)
-set_tests_properties(drivers PROPERTIES LABELS "scenario;server" TIMEOUT 900)
-set(scripts_test ${python} ${CMAKE_CURRENT_SOURCE_DIR}/reproducer/scripts_test.py $<TARGET_FILE:holdfast>)
-add_test(NAME scripts_of_findings COMMAND ${scripts_test} Needs Redis)
-add_test(NAME scripts_of_postgres COMMAND ${scripts_test} Postgres)
-add_test(NAME scripts_of_mariadb COMMAND ${scripts_test} Mariadb)
-set_tests_properties(scripts_of_mariadb PROPERTIES LABELS nightly TIMEOUT 3600)
-set_tests_properties(scripts_of_findings scripts_of_postgres PROPERTIES LABELS "scenario;server" TIMEOUT 1200)
+set(here ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR})
+holdfast_command_test(driver_sdk LABELS unit short COMMAND ${here}/sdk/sdk_test.py)
+holdfast_command_test(driver_sdk_messages LABELS unit short COMMAND ${here}/sdk/write_messages.py --check)
+set(drivers_test ${here}/drivers_test.py $<TARGET_FILE:holdfast>)
+holdfast_command_test(drivers LABELS scenario server COMMAND ${drivers_test} Modules ChangesThatCancelOut.test_example)
+holdfast_command_test(drivers_etcd LABELS scenario server etcd COMMAND ${drivers_test} ChangesThatCancelOut.test_etcd)
+holdfast_command_test(drivers_mongodb LABELS scenario server mongodb
+  COMMAND ${drivers_test} ChangesThatCancelOut.test_mongodb VersionsOfMongodbTools)
+set(scripts_test ${here}/reproducer/scripts_test.py $<TARGET_FILE:holdfast>)
+holdfast_command_test(scripts_of_findings LABELS scenario server redis COMMAND ${scripts_test} Needs Redis)
+holdfast_command_test(scripts_of_postgres LABELS scenario server postgres COMMAND ${scripts_test} Postgres)
+holdfast_command_test(scripts_of_mariadb LABELS nightly mariadb TIMEOUT 3600 COMMAND ${scripts_test} Mariadb)

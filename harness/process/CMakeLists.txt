@@ -33,9 +33,9 @@ holdfast_test(holdfast_process_test
   SRCS fault_link_test.cc files_test.cc node_faults_test.cc peer_faults_test.cc process_cluster_test.cc status_test.cc
   DEPS holdfast_process sut_test_peer
   PARTS holdfast_process_test=${cluster_tests} holdfast_process_parts_test=-${cluster_tests}
-  LABELS server TIMEOUT 900)
+  LABELS server)
 # This test forks, so it can't share its program with one that has used gRPC.
-holdfast_test(holdfast_orphan_test SRCS orphan_test.cc DEPS holdfast_process LABELS server TIMEOUT 900)
+holdfast_test(holdfast_orphan_test SRCS orphan_test.cc DEPS holdfast_process LABELS server)
 foreach(test holdfast_process_test holdfast_orphan_test)
   target_compile_definitions(${test} PRIVATE HOLDFAST_SERVER_BINARY="$<TARGET_FILE:holdfast-sut-server>"
                                              HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>")
@@ -49,7 +49,7 @@ function(holdfast_disk_test name)
   target_compile_definitions(${name} PRIVATE HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>")
   add_dependencies(${name} holdfast-disk)
 endfunction()
-holdfast_disk_test(holdfast_disk_test LABELS server TIMEOUT 900)
+holdfast_disk_test(holdfast_disk_test LABELS server xfs)
 # Ten thousand sequences, compared with a plain directory, and with a real ext4 and XFS after a loss of power.
-holdfast_disk_test(holdfast_disk_nightly LABELS nightly TIMEOUT 3600)
+holdfast_disk_test(holdfast_disk_nightly LABELS nightly xfs TIMEOUT 3600)
 target_compile_definitions(holdfast_disk_nightly PRIVATE HOLDFAST_DISK_SEQUENCES=10000)

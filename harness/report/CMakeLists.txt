@@ -14,17 +14,16 @@ holdfast_embed_texts(OUT ${assets} HEADER harness/report/assets.h NAMESPACE hold
 holdfast_library(holdfast_report
   SRCS about_section.cc backups_section.cc causes_section.cc coverage_section.cc html.cc page_parts.cc recovery_section.cc report.cc
        trend_section.cc verdict_section.cc wording.cc ${assets}
-  DEPS holdfast_campaign_json holdfast_campaign_result_proto absl::status absl::statusor absl::strings absl::str_format absl::time)
+  DEPS holdfast_campaign_json holdfast_campaign_result_proto absl::status absl::statusor absl::strings absl::str_format absl::time
+  COLD)
 
 holdfast_test(holdfast_report_test SRCS report_test.cc DEPS holdfast_report)
 
 # The page in a browser: chromium, from the PATH or from HOLDFAST_CHROMIUM.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # Sanitizers would see nothing there that holdfast_report_test does not show them.
 if(NOT HOLDFAST_SANITIZE)
-  add_test(NAME report_page
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py $<TARGET_FILE:holdfast>)
-  set_tests_properties(report_page PROPERTIES LABELS scenario TIMEOUT 900 PROCESSORS 2)
+  holdfast_command_test(report_page LABELS scenario chromium
+    COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py $<TARGET_FILE:holdfast>)
 endif()
 
 add_subdirectory(explain)

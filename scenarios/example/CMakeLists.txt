@@ -9,8 +9,8 @@ enable_testing()
 
 find_package(Holdfast REQUIRED)
 
-# New random plans each time, for some seconds. A project's own tests would run longer, and a nightly job for hours.
-holdfast_add_test(NAME random_snapshots PROFILE snapshots DURATION 5s)
+# Random plans for some seconds. A project's own tests would run longer, and a nightly job for hours and without a seed.
+holdfast_add_test(NAME random_snapshots PROFILE snapshots DURATION 5s SEED 1)
 
 # One plan that was written by hand.
 holdfast_add_test(NAME restore_after_crash PLAN restore_after_crash.textproto)

@@ -28,7 +28,6 @@ target_link_libraries(holdfast-mutants PRIVATE holdfast_cli $<$<BOOL:${HOLDFAST_
 target_link_options(holdfast-mutants PRIVATE -Wl,--allow-multiple-definition)
 holdfast_put_rocksdb_inside(holdfast-mutants)
 
-add_test(NAME mutant_sites COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
-set_tests_properties(mutant_sites PROPERTIES LABELS unit)
-add_test(NAME mutants COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/hunt.py $<TARGET_FILE:holdfast-mutants> --at-least=100)
-set_tests_properties(mutants PROPERTIES LABELS nightly TIMEOUT 7200)
+holdfast_command_test(mutant_sites LABELS unit short COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
+holdfast_command_test(mutants LABELS nightly TIMEOUT 7200
+  COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/hunt.py $<TARGET_FILE:holdfast-mutants> --at-least=100)

@@ -37,6 +37,6 @@ holdfast_test(sut_server_test
        thread_worker_test.cc upgrade_test.cc
   DEPS sut_test_servers sut_test_peer sut_server
   PARTS sut_server_test=${cluster_tests} sut_upgrade_test=UpgradeTest.* sut_server_parts_test=-${cluster_tests}:UpgradeTest.*
-  LABELS server TIMEOUT 300)
+  LABELS server)
 target_compile_definitions(sut_server_test PRIVATE SUT_CTL_BINARY="$<TARGET_FILE:sut-ctl>")
 add_dependencies(sut_server_test sut-ctl)

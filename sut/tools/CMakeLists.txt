@@ -33,7 +33,7 @@ holdfast_test(sut_tools_test
   SRCS bad_input_test.cc export_test.cc operator_test.cc schedule_test.cc sut_cqlsh_test.cc tools_test.cc
   DEPS sut_tools sut_cqlsh sut_test_servers
   PARTS sut_export_test=ExportTest.* sut_tools_test=-ExportTest.*
-  LABELS server TIMEOUT 600)
+  LABELS server)
 target_compile_definitions(sut_tools_test PRIVATE
   SUT_CTL_BINARY="$<TARGET_FILE:sut-ctl>" SUT_ADMIN_BINARY="$<TARGET_FILE:sut-admin>"
   SUT_BACKUP_BINARY="$<TARGET_FILE:sut-backup>" SUT_CQLSH_BINARY="$<TARGET_FILE:sut-cqlsh>"

@@ -226,6 +226,10 @@ absl::Status EnterFileView(const std::string& work_directory, const SandboxOptio
   std::vector<std::string> written = options.writable;
   if (!error && !IsTooWideToWrite(home)) written.push_back(home);
   written.push_back(fs::canonical(work_directory, error));
+#ifdef __SANITIZE_ADDRESS__
+  // The reports of processes in the sandbox have to reach cmake/sanitizers/fail_on_reports.sh.
+  if (const char* reports = std::getenv("HOLDFAST_SANITIZER_REPORTS")) written.emplace_back(reports);
+#endif
   std::vector<std::string> opened(kOpenFolders.begin(), kOpenFolders.end());
   opened.insert(opened.end(), options.repositories.begin(), options.repositories.end());
   FileView view(MountPoints(), opened, is_root);

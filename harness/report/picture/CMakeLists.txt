@@ -16,10 +16,8 @@ holdfast_library(holdfast_picture SRCS picture.cc timeline_page.cc trace_file.cc
 holdfast_test(holdfast_picture_test SRCS picture_test.cc DEPS holdfast_picture)
 
 # The page in a browser, as harness/report tests its own.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 if(NOT HOLDFAST_SANITIZE)
-  add_test(NAME timeline_page
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:holdfast>
+  holdfast_command_test(timeline_page LABELS scenario chromium
+    COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:holdfast>
             ${PROJECT_SOURCE_DIR}/scenarios/regressions/bugs/checkpoint-without-flush.plan)
-  set_tests_properties(timeline_page PROPERTIES LABELS scenario TIMEOUT 900 PROCESSORS 2)
 endif()

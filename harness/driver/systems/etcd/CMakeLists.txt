@@ -7,8 +7,8 @@ holdfast_library(holdfast_etcd_driver
 add_executable(holdfast-driver-etcd etcd_driver_main.cc)
 target_link_libraries(holdfast-driver-etcd PRIVATE holdfast_etcd_driver)
 
-holdfast_test(holdfast_etcd_driver_test SRCS etcd_driver_test.cc DEPS holdfast_driver holdfast_etcd_driver LABELS server)
-holdfast_test(holdfast_etcd_defects_test SRCS known_defects_test.cc DEPS holdfast_driver LABELS nightly TIMEOUT 900)
+holdfast_test(holdfast_etcd_driver_test SRCS etcd_driver_test.cc DEPS holdfast_driver holdfast_etcd_driver LABELS server etcd)
+holdfast_test(holdfast_etcd_defects_test SRCS known_defects_test.cc DEPS holdfast_driver LABELS nightly etcd)
 foreach(test holdfast_etcd_driver_test holdfast_etcd_defects_test)
   target_compile_definitions(${test} PRIVATE HOLDFAST_GUARD_BINARY="$<TARGET_FILE:holdfast-guard>"
                                              HOLDFAST_ETCD_DRIVER="$<TARGET_FILE:holdfast-driver-etcd>")

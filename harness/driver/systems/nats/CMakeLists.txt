@@ -8,4 +8,4 @@ holdfast_library(holdfast_nats_driver SRCS administrator.cc bucket.cc consumer_r
 add_executable(holdfast-driver-nats nats_driver_main.cc)
 target_link_libraries(holdfast-driver-nats PRIVATE holdfast_nats_driver)
 
-holdfast_test(holdfast_nats_driver_test SRCS nats_driver_test.cc DEPS holdfast_nats_driver)
+holdfast_test(holdfast_nats_driver_test SRCS nats_driver_test.cc DEPS holdfast_nats_driver LABELS unit short nats)

@@ -10,7 +10,7 @@ endforeach()
 # Nothing links this. It shows warnings, and gives the server to clang-tidy.
 holdfast_library(holdfast_rocksdb_server SRCS rocksdb_server.cc DEPS holdfast_rocksdb COLD)
 
-add_test(NAME rocksdb_driver COMMAND holdfast systems test rocksdb)
-add_test(NAME rocksdb_checks COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/rocksdb_checks_test.py)
+holdfast_conformance_test(rocksdb)
+holdfast_command_test(rocksdb_checks LABELS scenario server rocksdb
+  COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/rocksdb_checks_test.py)
 set_tests_properties(rocksdb_checks PROPERTIES ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/../../sdk)
-set_tests_properties(rocksdb_checks rocksdb_driver PROPERTIES LABELS "scenario;server" TIMEOUT 900 SKIP_REGULAR_EXPRESSION "is not installed")

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Property: `./dev test` runs the tests that were asked for and no others, and installs only what they need.
+
+The script runs in a small project with the real presets. The programs that would install something only note their arguments.
+"""
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[1]
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(small LANGUAGES NONE)
+enable_testing()
+add_custom_target(tests)
+add_custom_target(tests-short)
+foreach(entry unit:short pairs:short,sqlite,nats campaign:scenario backups_redis:redis backups_mongodb:mongodb
+    backups_redis_long:nightly,redis hunt:nightly)
+  string(REGEX REPLACE "[:,]" ";" labels ${entry})
+  list(POP_FRONT labels name)
+  add_test(NAME ${name} COMMAND sh -c "echo ${name} >>../../ran; ! test -e ../../fails")
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}")
+endforeach()
+"""
+STAND_INS = {"dpkg-query": "", "apt-cache": "", "id": "echo 1000", "sudo": 'echo "$*" >>installed', "micromamba": 'echo "$*" >>installed'}
+SYSTEMS = ("postgresql", "redis-server", "mariadb-server", "nats-server", "etcd-server", "mongodb=", "conda-forge")
+
+
+class DevTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("dev", "CMakePresets.json"):
+            shutil.copy(SOURCE / name, self.folder)
+        (self.folder / "CMakeLists.txt").write_text(PROJECT)
+        (self.folder / "bin").mkdir()
+        for name, text in STAND_INS.items():
+            (self.folder / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
+            (self.folder / "bin" / name).chmod(0o755)
+
+    def expect(self, arguments: str, tests: str, systems: str = "", status: int = 0, werror: str = "") -> str:
+        """Returns the last line of the output."""
+        for name in ("ran", "installed"):
+            (self.folder / name).write_text("")
+        environment = {**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}", "HOLDFAST_WERROR": werror}
+        done = subprocess.run(["./dev", "test", *arguments.split()], cwd=self.folder, env=environment, text=True, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, status, done.stdout)
+        self.assertCountEqual((self.folder / "ran").read_text().split(), tests.split())
+        self.assertCountEqual([name for name in SYSTEMS if name in (self.folder / "installed").read_text()], systems.split())
+        return done.stdout.splitlines()[-1]
+
+    def test_the_short_loop_installs_no_system_and_says_what_it_leaves(self) -> None:
+        self.assertIn("left to `./dev test --all`", self.expect("", "unit pairs"))
+        self.expect("-E unit", "pairs")
+
+    def test_a_test_that_fails_decides_the_status(self) -> None:
+        (self.folder / "fails").touch()
+        self.expect("", "unit pairs", status=8)
+
+    def test_all_has_no_nightly_tests(self) -> None:
+        self.expect("--all", "unit pairs campaign backups_redis backups_mongodb", "redis-server mongodb= conda-forge")
+        self.expect("--all -LE short --label-exclude=mongodb", "campaign backups_redis", "redis-server")
+
+    def test_a_label_or_a_name_selects_no_nightly_test(self) -> None:
+        self.expect("-L redis", "backups_redis", "redis-server")
+        self.expect("-R backups", "backups_redis backups_mongodb", "redis-server mongodb= conda-forge")
+        self.assertIn("nightly tests need -L nightly", self.expect("-R hunt", "", status=2))
+
+    def test_nightly_tests_run_by_their_label(self) -> None:
+        self.expect("-L nightly", "backups_redis_long hunt", "redis-server")
+        self.expect("-L nightly -R hunt", "hunt")
+
+    def test_warnings_are_errors_only_while_that_is_asked_for(self) -> None:
+        for asked, setting in (("", "OFF"), ("ON", "ON"), ("", "OFF")):
+            self.expect("", "unit pairs", werror=asked)
+            self.assertRegex((self.folder / "build/release/CMakeCache.txt").read_text(), f"\nHOLDFAST_WERROR:.*={setting}\n")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
