@@ -36,7 +36,12 @@ holdfast_test(sut_server_test
   SRCS addresses_test.cc clusters_test.cc founding_test.cc peer_link_test.cc server_test.cc strangers_test.cc
        thread_worker_test.cc upgrade_test.cc
   DEPS sut_test_servers sut_test_peer sut_server
-  PARTS sut_server_test=${cluster_tests} sut_upgrade_test=UpgradeTest.* sut_server_parts_test=-${cluster_tests}:UpgradeTest.*
+  PARTS sut_server_test=${cluster_tests} sut_restart_test=RestartTest.*
+        sut_server_parts_test=-${cluster_tests}:RestartTest.*:OlderReleaseTest.*
   LABELS server)
+# This test first builds the server of an older release.
+holdfast_command_test(sut_upgrade_test LABELS nightly TIMEOUT 7200
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/testing/with_older_server.sh ${PROJECT_BINARY_DIR} 27d2a8d
+          $<TARGET_FILE:sut_server_test> --gtest_filter=OlderReleaseTest.*)
 target_compile_definitions(sut_server_test PRIVATE SUT_CTL_BINARY="$<TARGET_FILE:sut-ctl>")
 add_dependencies(sut_server_test sut-ctl)
