@@ -96,7 +96,8 @@ holdfast_command_test(violation_codes LABELS scenario COMMAND ${here}/codes_test
 # --- The command as a person meets it, and a user's own backups
 
 holdfast_command_test(user_experience LABELS scenario server COMMAND ${here}/user_test.py ${holdfast})
-holdfast_command_test(ordinary_user LABELS scenario server etcd COMMAND ${here}/ordinary_user_test.py ${holdfast})
+holdfast_command_test(ordinary_user LABELS scenario server COMMAND ${here}/ordinary_user_test.py ${holdfast} OrdinaryUser)
+holdfast_command_test(ordinary_user_etcd LABELS scenario server etcd COMMAND ${here}/ordinary_user_test.py ${holdfast} Etcd)
 
 # Right and wrong backup commands on real databases, and the sandbox in which they run.
 foreach(system postgres mongodb redis etcd)
@@ -110,9 +111,14 @@ holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${
 
 set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
 holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
-holdfast_command_test(recipes_servers LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Servers)
+holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
+holdfast_command_test(recipes_postgres LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")
-holdfast_command_test(recipes_wrong LABELS nightly postgres TIMEOUT 10800 COMMAND ${recipes_test} wrong)
+foreach(system etcd mariadb postgres)
+  set(wrong ${recipes_test} wrong --system=${system})
+  holdfast_command_test(recipes_wrong_${system} LABELS nightly ${system} backup-tools TIMEOUT 3600 COMMAND ${wrong})
+  holdfast_command_test(recipes_wrong_${system}_long LABELS nightly ${system} backup-tools TIMEOUT 14400 COMMAND ${wrong} --duration=10m)
+endforeach()
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb
     valkey-files:valkey ldb backup-engine:rocksdb-11 mariadb-dump mariadb-backup mariadb-binlog mydumper mysqldump:mysql mysql-clone:mysql
@@ -174,6 +180,7 @@ add_command_test(system_example scenario 900
   run --system=${PROJECT_SOURCE_DIR}/harness/driver/example/kv_driver.py --plans=6 --seed=20266 --jobs=3)
 add_command_test(system_etcd "nightly;etcd" 7200 run --system=etcd --duration=1h --jobs=4)
 holdfast_command_test(real_defect_tables LABELS unit short COMMAND ${here}/real/reproduce.py --table --check)
+holdfast_command_test(real_defect_verdicts LABELS unit short COMMAND ${here}/real/reproduce_test.py)
 
 # Every driver with clients alone, where a finding is most likely the driver's mistake. After the colon stands the folder into which
 # ./dev installs a version that Debian lacks.

@@ -81,20 +81,24 @@ holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS
 # The trials start many small clusters, some of which wait for drivers that don't answer.
 set(trials *DriverTrialTest.*:*WrongDriverTest.*)
 set(included *IncludedDriverTest.Passes)
+# Each system's tests stand apart, so that they can have its label.
+set(of_etcd ${included}/etcd:*DriverClusterTest.*/Etcd)
+set(of_mongodb ${included}/mongodb)
+set(of_nats ${included}/nats)
+set(of_postgres ${included}/postgres*:${included}/example:*.TheDriverOfTheTutorialPasses)
+set(of_redis ${included}/redis:VersionsTest.*)
+set(of_valkey ${included}/valkey)
+set(of_systems ${of_etcd}:${of_mongodb}:${of_nats}:${of_postgres}:${of_redis}:${of_valkey})
 holdfast_test(holdfast_driver_test
   SRCS driver_cluster_test.cc driver_positions_test.cc conformance/driver_trial_test.cc host/leftovers_test.cc host/private_network_test.cc
        text_bytes_test.cc
   DEPS holdfast_driver_cluster holdfast_run
-  PARTS holdfast_driver_trial_test=${trials} holdfast_driver_test=-${trials}:${included}/*:VersionsTest.*
+  PARTS holdfast_driver_trial_test=${trials}-${of_systems} holdfast_driver_test=-${trials}:${of_systems}
   LABELS server)
-foreach(system etcd mongodb nats valkey)
-  holdfast_test_part(holdfast_${system}_conformance_test holdfast_driver_test ${included}/${system} LABELS server ${system})
+foreach(labels etcd mongodb nats "postgres;postgres-18" "redis;redis-8" valkey)
+  list(GET labels 0 system)
+  holdfast_test_part(${system}_driver holdfast_driver_test ${of_${system}} LABELS server ${labels})
 endforeach()
-holdfast_test_part(holdfast_redis_conformance_test holdfast_driver_test ${included}/redis:VersionsTest.* LABELS server redis redis-8)
-holdfast_test_part(holdfast_postgres_conformance_test holdfast_driver_test ${included}/postgres*:${included}/example
-  LABELS server postgres postgres-18)
-# Members of a replica set that wait two seconds for a processor hold an election, which the test would take for a mistake.
-set_tests_properties(holdfast_mongodb_conformance_test PROPERTIES RUN_SERIAL ON)
 target_compile_definitions(holdfast_driver_test PRIVATE HOLDFAST_GUARD_BINARY="$<TARGET_FILE:holdfast-guard>"
                                                         HOLDFAST_DISK_BINARY="$<TARGET_FILE:holdfast-disk>"
                                                         HOLDFAST_PYTHON_DRIVERS="${PROJECT_BINARY_DIR}/harness/cli"
@@ -111,6 +115,11 @@ holdfast_command_test(drivers_etcd LABELS scenario server etcd COMMAND ${drivers
 holdfast_command_test(drivers_mongodb LABELS scenario server mongodb
   COMMAND ${drivers_test} ChangesThatCancelOut.test_mongodb VersionsOfMongodbTools)
 set(scripts_test ${here}/reproducer/scripts_test.py $<TARGET_FILE:holdfast>)
-holdfast_command_test(scripts_of_findings LABELS scenario server redis COMMAND ${scripts_test} Needs Redis)
+holdfast_command_test(scripts_of_redis LABELS scenario server redis COMMAND ${scripts_test} Redis)
 holdfast_command_test(scripts_of_postgres LABELS scenario server postgres COMMAND ${scripts_test} Postgres)
+holdfast_command_test(scripts_of_postgres_in_one_command LABELS nightly postgres COMMAND ${scripts_test} PostgresInOneCommand)
 holdfast_command_test(scripts_of_mariadb LABELS nightly mariadb TIMEOUT 3600 COMMAND ${scripts_test} Mariadb)
+foreach(labels mariadb mongodb "postgres;postgres-18" valkey)
+  list(GET labels 0 system)
+  holdfast_command_test(defects_needs_${system} LABELS unit ${labels} COMMAND ${scripts_test} Needs.test_${system})
+endforeach()
