@@ -1,6 +1,7 @@
 # Timed comparisons of two builds.
 set(against ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_LIST_DIR}/against)
-holdfast_command_test(against_test LABELS unit short COMMAND ${against}/against_test.py)
+holdfast_command_test(against_test LABELS unit short COMMAND ${against}/against_test.py MannWhitney Report)
+holdfast_command_test(against_programs LABELS scenario COMMAND ${against}/against_test.py Runs Command)
 
 # At night: a build is never reported as different from itself, and always as different from a slower one.
 set(labelled_histories ${PROJECT_BINARY_DIR}/labelled-histories)

@@ -105,12 +105,17 @@ function(holdfast_test_each program filter)
   holdfast_build_for_tests("${ARG_LABELS}" ${program})
 endfunction()
 
-# holdfast_test(NAME SRCS ... DEPS ... [LABELS ...] [TIMEOUT s] [PARTS NAME=FILTER ...]): a GoogleTest program that ctest runs as one
-# test, or as one for each part, so that long parts run side by side. Without labels it is a unit test of the short loop.
+# holdfast_test(NAME SRCS ... DEPS ... [SLOW pattern ...] [LABELS ...] [TIMEOUT s] [PARTS NAME=FILTER ...]): a GoogleTest program that
+# ctest runs as one test, or as one for each part, so that long parts run side by side. Without labels it is a unit test of the short
+# loop. Its tests that match a pattern of SLOW are left to the test NAME_slow of `./dev test --all`; SLOW does not go with PARTS.
 function(holdfast_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SRCS;DEPS;LABELS;PARTS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT" "SRCS;DEPS;SLOW;LABELS;PARTS" ${ARGN})
   holdfast_test_program(${name} SRCS ${ARG_SRCS} DEPS ${ARG_DEPS})
-  if(NOT ARG_PARTS)
+  if(ARG_SLOW)
+    list(JOIN ARG_SLOW ":" slow)
+    holdfast_test_part(${name}_slow ${name} ${slow} LABELS unit)
+    set(ARG_PARTS ${name}=-${slow})
+  elseif(NOT ARG_PARTS)
     set(ARG_PARTS ${name}=*)
   endif()
   if(NOT ARG_LABELS)

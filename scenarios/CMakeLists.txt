@@ -1,6 +1,7 @@
 # Under sanitizers everything takes many times longer; there the point is that each kind of run is made at all.
 if(HOLDFAST_SANITIZE)
   set(determinism_plans 1)
+  set(short_campaign_plans 8)
   set(campaign_plans 40)
   set(self_check_plans 15)
   set(process_plans 2)
@@ -11,6 +12,7 @@ if(HOLDFAST_SANITIZE)
   set(some_points --every=10)
 else()
   set(determinism_plans 3)
+  set(short_campaign_plans 40)
   set(campaign_plans 150)
   set(self_check_plans 60)
   set(process_plans 10)
@@ -158,7 +160,8 @@ function(add_command_test name labels timeout_s)
 endfunction()
 
 # One job each: ctest -j spreads the tests.
-add_command_test(campaign_fixed_seed "scenario;short" 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
+add_command_test(campaign_short "scenario;short" 900 run --plans=${short_campaign_plans} --seed=20260 --jobs=2)
+add_command_test(campaign_fixed_seed scenario 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
 add_command_test(campaign_self_check scenario 900 run --plans=${self_check_plans} --seed=20262 --self-check=1 --jobs=1)
 foreach(plan create restore restore-earlier drop install drop-table import recovery restore-twice split)
   add_command_test(enumerate_${plan} scenario 900

@@ -59,11 +59,8 @@ holdfast_library(holdfast_campaign SRCS ${sources}
        holdfast_version nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings absl::str_format absl::symbolize
        absl::time
   COLD)
-# Under sanitizers, these searches for several planted bugs take minutes. The other tests run campaigns and join causes, too.
-set(campaign_tests *)
-if(HOLDFAST_SANITIZE)
-  set(campaign_tests -Catalogue/CanaryBugTest.*:CampaignTest.ThreeDefects*)
-endif()
+# The slow tests run whole campaigns, and most of them minimise their findings.
 holdfast_test(holdfast_campaign_test SRCS ${tests}
   DEPS holdfast_campaign holdfast_sim holdfast_faults
-  PARTS holdfast_campaign_test=${campaign_tests})
+  SLOW CampaignTest.*Cause* CampaignTest.WhereRunsTakeLong* CampaignTest.AResumed* CampaignTest.TheNext* CampaignTest.Merged*
+       RandomPlansTest.AGuided* RandomPlansTest.ARoundAims* Catalogue/CanaryBugTest.*)

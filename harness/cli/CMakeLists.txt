@@ -25,9 +25,13 @@ if(HOLDFAST_TCMALLOC)
   # A run allocates all the time, RocksDB most of all: a fifth of its time is saved.
   target_link_libraries(holdfast PRIVATE -Wl,--no-as-needed ${HOLDFAST_TCMALLOC} -Wl,--as-needed)
 endif()
+# These tests run whole campaigns, or many plans on real processes.
+set(slow *.ACampaignThatWasKilled*:*.ANightSays*:*.CtrlC*:*.TheShareOfRocksdb*:*.AFindingInRealProcesses*:*.AFindingOfTwoBuilds*)
+set(of_etcd *.APlanNamesItsSystem)
 holdfast_test(holdfast_cli_test SRCS campaign_command_test.cc command_test.cc finding_command_test.cc
-              DEPS holdfast_cli ${HOLDFAST_RE2} PARTS holdfast_cli_test=-*.APlanNamesItsSystem)
-holdfast_test_part(holdfast_cli_etcd_test holdfast_cli_test *.APlanNamesItsSystem LABELS unit etcd)
+              DEPS holdfast_cli ${HOLDFAST_RE2} PARTS holdfast_cli_test=-${slow}:${of_etcd})
+holdfast_test_part(holdfast_cli_test_slow holdfast_cli_test ${slow} LABELS unit)
+holdfast_test_part(holdfast_cli_test_etcd holdfast_cli_test ${of_etcd} LABELS unit etcd)
 target_compile_definitions(holdfast_cli_test PRIVATE HOLDFAST_BINARY="$<TARGET_FILE:holdfast>")
 add_dependencies(holdfast_cli_test holdfast holdfast-programs)
 

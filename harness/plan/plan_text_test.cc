@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "harness/intree/capabilities.h"
 #include "harness/plan/generate/generator.h"
@@ -124,10 +125,14 @@ std::string Mutate(std::string text, sut::Prng* random) {
 TEST(PlanText, DamagedTextIsReadOrRefusedInOneLine) {
   sut::Prng random(20);
   int refused = 0;
-  for (int i = 0; i < 3000; ++i) {
-    Plan plan = GeneratePlan(static_cast<uint64_t>(i) % 10, DefaultProfile(), IntreeCapabilities());
+  std::vector<std::string> texts;
+  for (uint64_t seed = 0; seed < 10; ++seed) {
+    Plan plan = GeneratePlan(seed, DefaultProfile(), IntreeCapabilities());
     plan.mutable_steps()->DeleteSubrange(12, plan.steps_size() - 12);
-    const auto parsed = ParsePlan(Mutate(PrintPlan(plan), &random), "p");
+    texts.push_back(PrintPlan(plan));
+  }
+  for (size_t i = 0; i < 3000; ++i) {
+    const auto parsed = ParsePlan(Mutate(texts[i % texts.size()], &random), "p");
     const absl::Status status =
         parsed.ok() ? Validate(parsed->plan, IntreeCapabilities(), &parsed->lines) : parsed.status();
     if (status.ok()) continue;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "sut/base/prng.h"
+#include "sut/base/testing/cases.h"
 #include "sut/raft/describe.h"
 #include "sut/raft/testing/test_cluster.h"
 
@@ -293,31 +294,31 @@ void ExpectExercised(const Exercise& exercise, uint64_t seeds) {
 }
 
 TEST(RaftRandomTest, ThreeReplicasKeepTheirPromises) {
-  constexpr uint64_t kSeeds = 1000;
+  constexpr uint64_t kSeeds = Cases(1000);
   ExpectExercised(RunMany({.replicas = 3}, kSeeds), kSeeds);
 }
 
 TEST(RaftRandomTest, FiveReplicasKeepTheirPromises) {
-  constexpr uint64_t kSeeds = 700;
+  constexpr uint64_t kSeeds = Cases(700);
   ExpectExercised(RunMany({.replicas = 5}, kSeeds), kSeeds);
 }
 
 TEST(RaftRandomTest, ReplicasThatComeAndGoKeepTheirPromises) {
-  constexpr uint64_t kSeeds = 1000;
+  constexpr uint64_t kSeeds = Cases(1000);
   const Exercise exercise = RunMany({.replicas = 3, .events = 4000, .change_membership = true}, kSeeds);
   ExpectExercised(exercise, kSeeds);
   EXPECT_GT(exercise.config_changes, kSeeds);
 }
 
 TEST(RaftRandomTest, ReplicasThatLeadShortTermsKeepTheirPromises) {
-  constexpr uint64_t kSeeds = 700;
+  constexpr uint64_t kSeeds = Cases(700);
   const Exercise exercise = RunMany({.replicas = 5, .events = 2500, .short_terms = true}, kSeeds);
   EXPECT_GT(exercise.acknowledged, kSeeds);
   EXPECT_GT(exercise.crashes, kSeeds * 50);
 }
 
 TEST(RaftRandomTest, OneReplicaKeepsItsPromises) {
-  constexpr uint64_t kSeeds = 200;
+  constexpr uint64_t kSeeds = Cases(200);
   const Exercise exercise = RunMany({.replicas = 1, .events = 1500}, kSeeds);
   EXPECT_GT(exercise.acknowledged, kSeeds * 10);
   EXPECT_GT(exercise.crashes, kSeeds);

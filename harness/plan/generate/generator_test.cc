@@ -20,6 +20,7 @@
 #include "harness/plan/plan_text.h"
 #include "harness/plan/tablet_map.h"
 #include "harness/plan/validate.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::plan {
 namespace {
@@ -54,12 +55,12 @@ uint64_t Median(const std::function<uint64_t(const Plan&)>& measure) {
   return values[values.size() / 2];
 }
 
-TEST(Generator, EveryPlanOfEveryProfileIsValid) {
+void ExpectValidPlansOfEveryProfile(uint64_t seeds) {
   for (const std::string_view name : ProfileNames()) {
     const auto profile = ProfileNamed(name);
     ASSERT_TRUE(profile.has_value());
     EXPECT_EQ(profile->name, name);
-    for (uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (uint64_t seed = 0; seed < sut::Cases(seeds); ++seed) {
       const absl::Status status =
           Validate(GeneratePlan(seed, *profile, IntreeCapabilities()), IntreeCapabilities(), nullptr);
       ASSERT_TRUE(status.ok()) << name << ", seed " << seed << ": " << status;
@@ -67,6 +68,10 @@ TEST(Generator, EveryPlanOfEveryProfileIsValid) {
   }
   EXPECT_FALSE(ProfileNamed("no such profile").has_value());
 }
+
+TEST(Generator, TheFirstPlansOfEveryProfileAreValid) { ExpectValidPlansOfEveryProfile(100); }
+
+TEST(Generator, EveryPlanOfEveryProfileIsValid) { ExpectValidPlansOfEveryProfile(kSeeds); }
 
 TEST(Generator, TheSameSeedGivesTheSamePlanAndAnotherSeedAnother) {
   const Profile profile = DefaultProfile();
