@@ -54,8 +54,8 @@ function(holdfast_test_properties out labels timeout_s)
   else()
     set(properties PROCESSORS 2)
   endif()
-  # A filter or a name that selects no test is a mistake.
-  list(APPEND properties TIMEOUT ${timeout_s} FAIL_REGULAR_EXPRESSION "(Running|Ran) 0 tests")
+  # A filter that selects no test is a mistake. A sanitizer's report also has to fail a test that is judged by its output.
+  list(APPEND properties TIMEOUT ${timeout_s} FAIL_REGULAR_EXPRESSION "Running 0 tests|== a sanitizer has reported")
   # RapidCheck takes a new seed only at night. RC_PARAMS of the caller comes later, and so it counts.
   if(NOT "nightly" IN_LIST labels)
     list(APPEND properties ENVIRONMENT_MODIFICATION "RC_PARAMS=string_prepend:seed=1 max_success=${HOLDFAST_PROPERTY_CASES} ")

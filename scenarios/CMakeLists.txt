@@ -132,7 +132,7 @@ foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest b
   if(entry MATCHES ":")
     list(APPEND system ${folder})
   endif()
-  holdfast_command_test(recipe_${recipe}_long LABELS nightly ${system} TIMEOUT 3600
+  holdfast_command_test(recipe_${recipe}_long LABELS nightly ${system} backup-tools TIMEOUT 3600
     COMMAND ${recipes_test} right "--only=^${recipe}$" --duration=10m --programs=${systems}/${folder})
 endforeach()
 
@@ -160,7 +160,7 @@ function(add_command_test name labels timeout_s)
 endfunction()
 
 # One job each: ctest -j spreads the tests.
-add_command_test(campaign_short "scenario;short" 900 run --plans=${short_campaign_plans} --seed=20260 --jobs=2)
+add_command_test(campaign_short "scenario;short" 900 run --plans=${short_campaign_plans} --seed=20260 --jobs=1)
 add_command_test(campaign_fixed_seed scenario 900 run --plans=${campaign_plans} --seed=20261 --jobs=1)
 add_command_test(campaign_self_check scenario 900 run --plans=${self_check_plans} --seed=20262 --self-check=1 --jobs=1)
 foreach(plan create restore restore-earlier drop install drop-table import recovery restore-twice split)

@@ -58,6 +58,7 @@ class DevTest(unittest.TestCase):
     def test_a_test_that_fails_decides_the_status(self) -> None:
         (self.folder / "fails").touch()
         self.expect("", "unit pairs", status=8)
+        self.expect("--rerun-failed", "unit pairs", "nats-server", status=8)
 
     def test_all_has_no_nightly_tests(self) -> None:
         self.expect("--all", "unit pairs campaign backups_redis backups_mongodb", "redis-server mongodb= conda-forge")
@@ -67,6 +68,12 @@ class DevTest(unittest.TestCase):
         self.expect("-L redis", "backups_redis", "redis-server")
         self.expect("-R backups", "backups_redis backups_mongodb", "redis-server mongodb= conda-forge")
         self.assertIn("nightly tests need -L nightly", self.expect("-R hunt", "", status=2))
+
+    def test_arguments_that_ctest_would_ignore_are_refused(self) -> None:
+        self.expect("-j2 --timeout=600 --stop-on-failure", "unit pairs")
+        for arguments in ("postgres", "--al", "-Lredis", "--all -LE=redis", "-R", "--all -LE *server", "-R unit -U on", "--rerun-failed"):
+            with self.subTest(arguments):
+                self.assertRegex(self.expect(arguments, "", status=2), "^dev: ")
 
     def test_nightly_tests_run_by_their_label(self) -> None:
         self.expect("-L nightly", "backups_redis_long hunt", "redis-server")

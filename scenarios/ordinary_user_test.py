@@ -18,6 +18,7 @@ sys.path.append(str(Path(__file__).resolve().parent / "backups"))
 from verdicts import SKIPPED, need_system, status_of  # noqa: E402
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
+SANITIZERS = {name: value for name, value in os.environ.items() if name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "HOLDFAST_SANITIZER_REPORTS")}
 EXAMPLE = Path(__file__).resolve().parent.parent / "harness/driver/example"
 HEAD = "format_version: 1 seed: 1 clients: 1 shape { nodes: %d replication_factor: %d tables: 1 tablets_per_table: 1 }\n"
 WRITE = 'steps { gap_us: %d client { write { mutations { key: "a" value: "%s" } } } }\n'
@@ -52,7 +53,7 @@ class AsNobody(unittest.TestCase):
 
     def start(self, *words: str, before: tuple[str, ...] = ()) -> "subprocess.Popen[str]":
         return subprocess.Popen([*before, str(self.top / "bin/holdfast"), *words], cwd=self.folder, text=True,
-                                env={"PATH": "/usr/bin:/bin", "TMPDIR": str(self.folder / "tmp")}, user="nobody",
+                                env={**SANITIZERS, "PATH": "/usr/bin:/bin", "TMPDIR": str(self.folder / "tmp")}, user="nobody",
                                 group="nogroup", extra_groups=[], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def call(self, status: int, *words: str, before: tuple[str, ...] = ()) -> str:

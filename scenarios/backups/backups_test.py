@@ -15,20 +15,22 @@ from cases import RIGHT, STOP, WRONG, Case
 from verdicts import SANDBOX, expect_finding, expect_pass, need_abilities, need_system, run_once, run_tests
 
 
-def check(case: Case, holdfast: str, *, programs: tuple[str, ...] = (), duration: str = "") -> None:
+def check(case: Case, holdfast: str, *, programs: tuple[str, ...] = (), settings: tuple[str, ...] = (), duration: str = "") -> None:
+    """`settings` are flags for random plans. A written plan has its own."""
     need_system(holdfast, case.system, *programs)
     need_abilities(holdfast, SANDBOX)
     save = case.save if duration else case.forced_save or case.save
     command = [holdfast, "run", f"--system={case.system}", *programs, f"--save={save}", f"--restore={case.restore}",
                f"--covers={case.covers}"]
     if case.finding:
-        done = (run_once([*command, f"--duration={duration}"]) if duration else
+        done = (run_once([*command, *settings, f"--duration={duration}"]) if duration else
                 run_once(["env", *case.forced_environment, *command], case.finding.plan))
         expect_finding(done, case.finding, is_search=bool(duration))
         return
     # A command is held at its first connection until a transaction has begun, and that one counts for its backup.
     under_load = [] if STOP in case.save else ["under load +held in"]
-    expect_pass(run_once(command + ([f"--duration={duration}"] if duration else ["--plans=2", "--seed=1"])), *under_load)
+    limit = [f"--duration={duration}"] if duration else ["--plans=2", "--seed=1"]
+    expect_pass(run_once([*command, *settings, *limit]), *under_load)
 
 
 def main() -> int:

@@ -5,3 +5,4 @@ holdfast_command_test(sqlite_pairs LABELS scenario server sqlite short COMMAND $
 holdfast_command_test(sqlite_faults LABELS scenario server sqlite COMMAND ${sqlite_test} Faults Conformance)
 holdfast_command_test(scripts_of_sqlite LABELS nightly sqlite TIMEOUT 3600 COMMAND ${sqlite_test} Findings)
 holdfast_command_test(backups_sqlite LABELS nightly sqlite TIMEOUT 3600 COMMAND ${sqlite_test} Commands)
+holdfast_command_test(backups_sqlite_long LABELS nightly sqlite TIMEOUT 3600 COMMAND ${sqlite_test} CommandsInRandomPlans)

@@ -187,10 +187,16 @@ class Pairs(unittest.TestCase):
 
 @unittest.skipUnless(shutil.which("sqlite3"), "sqlite3 is not installed")
 class Commands(unittest.TestCase):
+    duration = ""
+
     def test_right_ones_pass_and_wrong_ones_get_a_finding(self) -> None:
         for case in CASES:
             with self.subTest(case.name):
-                check(case, str(HOLDFAST))
+                check(case, str(HOLDFAST), settings=("--setting=journal_mode=wal",), duration=self.duration)
+
+
+class CommandsInRandomPlans(Commands):
+    duration = "5m"
 
 
 if __name__ == "__main__":
