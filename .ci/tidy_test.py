@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 TIDY = Path(__file__).resolve().with_name("tidy")
-CLANG_TIDY = shutil.which("clang-tidy") or max(map(str, Path("/usr/bin").glob("clang-tidy-[0-9]*")), default="")
+CLANG_TIDY: str = shutil.which("clang-tidy") or max(["", *map(str, Path("/usr/bin").glob("clang-tidy-[0-9]*"))])
 CONFIGURATION = "Checks: -*,google-explicit-constructor\nWarningsAsErrors: '*'\n"
 WRONG = "struct Wrong { Wrong(int); };\n"
 
