@@ -64,6 +64,7 @@ bool IsNeutral(const std::string& included) {
 }
 
 bool MayInclude(const std::string& from, const std::string& included) {
+  if (included == "sut/base/testing/cases.h") return IsTest(from);
   if (absl::StartsWith(from, "sut/")) {
     if (FolderBelow("sut", included).empty()) return false;
     return IsAtOrBelow(kClusterLayers, FolderBelow("sut", included), FolderBelow("sut", from));

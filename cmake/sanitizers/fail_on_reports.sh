@@ -8,7 +8,8 @@ reports=$(mktemp -d /tmp/holdfast-sanitizers.XXXXXX) || exit 1
 trap 'rm -rf "$reports"' EXIT
 chmod 1777 "$reports"
 export HOLDFAST_SANITIZER_REPORTS=$reports
-export ASAN_OPTIONS="${ASAN_OPTIONS-}:log_path=$reports/report:log_exe_name=1"
+# To record a long stack for each allocation takes a fifth of the time. ASAN_OPTIONS=malloc_context_size=30 shows it whole.
+export ASAN_OPTIONS="malloc_context_size=6:${ASAN_OPTIONS-}:log_path=$reports/report:log_exe_name=1"
 export UBSAN_OPTIONS="print_stacktrace=1:${UBSAN_OPTIONS-}:log_path=$reports/report:log_exe_name=1"
 
 "$@"

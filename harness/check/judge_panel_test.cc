@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "harness/check/testing/model_replica.h"
 #include "harness/history/recorder.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::check {
 namespace {
@@ -204,7 +205,7 @@ TEST(JudgePanel, AReplyThatIsWrongByItselfIsReportedAtOnceAndAtTheEnd) {
 }
 
 TEST(JudgePanel, AcceptsEveryClusterThatIsRight) {
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
+  for (uint64_t seed = 1; seed <= sut::Cases(60U); ++seed) {
     JudgePanel judge({.tables = 1, .tablets_per_table = 2});
     std::array<RightTablet, 2> tablets = {RightTablet(0, seed, &judge), RightTablet(1, seed + 1000, &judge)};
     for (int64_t step = 0; step < 400; ++step) {
@@ -226,7 +227,7 @@ TEST(JudgePanel, AcceptsEveryClusterThatIsRight) {
 // The same clusters with one fault in one inspected replica.
 TEST(JudgePanel, RejectsEveryClusterWithOneWrongReplica) {
   int struck = 0;
-  for (uint64_t seed = 1; seed <= 60; ++seed) {
+  for (uint64_t seed = 1; seed <= sut::Cases(60U); ++seed) {
     JudgePanel judge({.tables = 1, .tablets_per_table = 1});
     RightTablet tablet(0, seed, &judge);
     for (int64_t step = 0; step < 400; ++step) tablet.Step();
@@ -248,7 +249,7 @@ TEST(JudgePanel, RejectsEveryClusterWithOneWrongReplica) {
     judge.OnInspection(inspection, {});
     ASSERT_THAT(judge.violations(), Not(IsEmpty())) << "seed " << seed;
   }
-  EXPECT_GT(struck, 30);
+  EXPECT_GT(struck, sut::Cases(30));
 }
 
 TEST(JudgePanel, PutsTheFindingsOfAllCheckersTogether) {

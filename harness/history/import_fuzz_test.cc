@@ -13,9 +13,10 @@
 #include "harness/history/edn.h"
 #include "harness/history/import.h"
 #include "harness/history/jsonl.h"
+#include "sut/base/testing/cases.h"
 
 #ifndef HOLDFAST_FUZZ_INPUTS
-#define HOLDFAST_FUZZ_INPUTS 10000
+#define HOLDFAST_FUZZ_INPUTS sut::Cases(10000)
 #endif
 
 namespace holdfast::history {

@@ -15,6 +15,7 @@
 #include "harness/plan/generate/generator.h"
 #include "harness/plan/plan_text.h"
 #include "harness/run/run_plan.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::run {
 namespace {
@@ -62,7 +63,7 @@ int FoundByGeneralPlans(Defect defect, const std::string& judge, int enough) {
 TEST(PlainSystemTest, GeneralPlansFindNothingInARightSystem) {
   PlainSystem system;
   const plan::Profile general = *plan::ProfileNamed("general");
-  for (uint64_t seed = 0; seed < kGeneralPlans; ++seed) {
+  for (uint64_t seed = 0; seed < sut::Cases(kGeneralPlans); ++seed) {
     const Result result = RunPlan(&system, plan::GeneratePlan(seed, general, system.capabilities()), {});
     EXPECT_EQ(result.verdict(), Result::PASS) << "seed " << seed << "\n" << campaign::ViolationsText(result);
   }
@@ -75,7 +76,8 @@ TEST(PlainSystemTest, GeneralPlansFindEachDefectWithTheJudgeThatIsMadeForIt) {
       {Defect::kRestoreResetsConsumers, "consumers"},      {Defect::kRefusedWritesTakeEffect, "refused-writes"},
       {Defect::kConditionsAreIgnored, "linearizability"},  {Defect::kRefusesWritesAfterRestart, "liveness"},
   };
-  for (const auto& [defect, judge] : defects) EXPECT_EQ(FoundByGeneralPlans(defect, judge, 2), 2) << judge;
+  constexpr int kEnough = sut::Cases(2);
+  for (const auto& [defect, judge] : defects) EXPECT_EQ(FoundByGeneralPlans(defect, judge, kEnough), kEnough) << judge;
 }
 
 TEST(PlainSystemTest, FindingsInOtherSystemsLoseSteps) {

@@ -14,6 +14,7 @@
 
 #include "harness/run/testing/test_system.h"
 #include "sut/base/prng.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -51,9 +52,10 @@ Ran RunAll(const Options& options, size_t stop_after = SIZE_MAX,
 }
 
 TEST(RandomPlansTest, OneSeedGivesTheSameRunsWhateverTheNumberOfJobs) {
-  const Ran one = RunAll(OptionsOf(7, 6, 1));
-  EXPECT_EQ(one.digests.size(), 6u);
-  EXPECT_EQ(one.digests, RunAll(OptionsOf(7, 6, 2)).digests);
+  constexpr uint64_t kPlans = 1 + sut::Cases(5);
+  const Ran one = RunAll(OptionsOf(7, kPlans, 1));
+  EXPECT_EQ(one.digests.size(), kPlans);
+  EXPECT_EQ(one.digests, RunAll(OptionsOf(7, kPlans, 2)).digests);
 }
 
 TEST(RandomPlansTest, AGuidedCampaignMutatesPlansAndGivesTheSameRunsWhateverTheNumberOfJobs) {

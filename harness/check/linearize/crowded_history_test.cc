@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "harness/check/linearize/linearizability.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::check {
 namespace {
@@ -27,7 +28,7 @@ class CrowdedHistoryTest : public ::testing::TestWithParam<Model> {};
 TEST_P(CrowdedHistoryTest, IsDecidedWithLittleWork) {
   for (const uint32_t clients : {50u, 100u}) {
     for (const uint32_t keys : {1u, 10u}) {
-      for (uint64_t seed = 1; seed <= 4; ++seed) {
+      for (uint64_t seed = 1; seed <= sut::Cases(4U); ++seed) {
         for (const bool spoilt : {false, true}) {
           if (keys > 1 && GetParam() != Model::kKvAppend) continue;
           const LinearizabilityResult result =
@@ -43,8 +44,8 @@ TEST_P(CrowdedHistoryTest, IsDecidedWithLittleWork) {
 
 TEST_P(CrowdedHistoryTest, CallsThatNeverEndedChangeNothing) {
   for (const bool spoilt : {false, true}) {
-    const LinearizabilityResult result =
-        JudgeCrowded({.model = GetParam(), .operations = 10'000, .crashes_percent = 1, .spoilt = spoilt, .seed = 7});
+    const LinearizabilityResult result = JudgeCrowded(
+        {.model = GetParam(), .operations = sut::Cases(10'000U), .crashes_percent = 1, .spoilt = spoilt, .seed = 7});
     EXPECT_EQ(result.verdict, spoilt ? Verdict::kFail : Verdict::kPass) << result.reason;
   }
 }

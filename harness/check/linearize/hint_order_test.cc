@@ -18,6 +18,7 @@
 #include "harness/check/linearize/testing/random_history.h"
 #include "harness/history/jsonl.h"
 #include "harness/history/recorder.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::check {
 namespace {
@@ -374,7 +375,7 @@ void SpoilPositions(uint64_t seed, History* history) {
 
 TEST(HintOrderProperty, WhatItCertifiesWithFewPositionsIsLinearizable) {
   int certified = 0, right = 0, refuted = 0;
-  for (uint64_t seed = 0; seed < 20'000; ++seed) {
+  for (uint64_t seed = 0; seed < sut::Cases(20'000U); ++seed) {
     RandomHistoryOptions options;
     options.operations = 7;
     options.values = seed % 2 == 0 ? 0 : 3;
@@ -387,12 +388,12 @@ TEST(HintOrderProperty, WhatItCertifiesWithFewPositionsIsLinearizable) {
     ASSERT_TRUE(truth) << "seed " << seed << "\n" << history::ToJsonl(history, {});
   }
   EXPECT_GT(certified, right * 8 / 10);
-  EXPECT_GT(refuted, 1'000);
+  EXPECT_GT(refuted, sut::Cases(1'000));
 }
 
 TEST(HintOrderProperty, WhatItCertifiesIsLinearizable) {
   int certified = 0, refuted = 0;
-  for (uint64_t seed = 0; seed < 20'000; ++seed) {
+  for (uint64_t seed = 0; seed < sut::Cases(20'000U); ++seed) {
     RandomHistoryOptions options;
     options.operations = 7;
     History history = RandomHistory(options, seed).Make();
@@ -403,8 +404,8 @@ TEST(HintOrderProperty, WhatItCertifiesIsLinearizable) {
     ++certified;
     ASSERT_TRUE(truth) << "seed " << seed << "\n" << history::ToJsonl(history, {});
   }
-  EXPECT_GT(certified, 1'000);
-  EXPECT_GT(refuted, 1'000);
+  EXPECT_GT(certified, sut::Cases(1'000));
+  EXPECT_GT(refuted, sut::Cases(1'000));
 }
 
 // Judges a history that the walk can't decide within its budget.

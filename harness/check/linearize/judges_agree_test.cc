@@ -13,9 +13,10 @@
 #include "harness/check/linearize/testing/brute_force.h"
 #include "harness/check/linearize/testing/random_history.h"
 #include "harness/history/jsonl.h"
+#include "sut/base/testing/cases.h"
 
 #ifndef HOLDFAST_RANDOM_HISTORIES
-#define HOLDFAST_RANDOM_HISTORIES 60000
+#define HOLDFAST_RANDOM_HISTORIES sut::Cases(60000)
 #endif
 
 namespace holdfast::check {

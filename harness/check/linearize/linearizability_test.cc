@@ -6,6 +6,7 @@
 
 #include "gtest/gtest.h"
 #include "harness/history/recorder.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::check {
 namespace {
@@ -281,7 +282,7 @@ TEST_F(Linearizability, MemoryLimitEndsAsUnknown) {
 
 TEST_F(Linearizability, AStopIsAskedForOftenAndObeyedAtOnce) {
   BuildExplosion(&recorder_, 40);
-  constexpr int64_t kQuestions = 2'000;
+  constexpr int64_t kQuestions = sut::Cases(2'000);
   int64_t asked = 0;
   limits_.stop = [&asked] { return ++asked >= kQuestions; };
   const LinearizabilityResult result = Check();

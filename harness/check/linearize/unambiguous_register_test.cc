@@ -9,6 +9,7 @@
 #include "harness/check/linearize/testing/brute_force.h"
 #include "harness/check/linearize/testing/random_history.h"
 #include "harness/history/jsonl.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::check {
 namespace {
@@ -70,20 +71,20 @@ void ExpectAgreement(Model model, uint32_t operations_max, uint64_t count, bool 
 
 TEST(UnambiguousRegisterTest, AgreesWithTheWalkAndWithTheEnumerationOfAllOrders) {
   Tally tally;
-  ExpectAgreement(Model::kCasRegister, 7, 65'000, true, &tally);
-  ExpectAgreement(Model::kKv, 9, 65'000, true, &tally);
-  EXPECT_GT(tally.right, 40'000);
-  EXPECT_GT(tally.wrong, 15'000);
-  EXPECT_GE(tally.right + tally.wrong, 100'000);
-  EXPECT_GT(tally.out_of_class, 1'000);
+  ExpectAgreement(Model::kCasRegister, 7, sut::Cases(65'000), true, &tally);
+  ExpectAgreement(Model::kKv, 9, sut::Cases(65'000), true, &tally);
+  EXPECT_GT(tally.right, sut::Cases(40'000));
+  EXPECT_GT(tally.wrong, sut::Cases(15'000));
+  EXPECT_GE(tally.right + tally.wrong, sut::Cases(100'000));
+  EXPECT_GT(tally.out_of_class, sut::Cases(1'000));
 }
 
 TEST(UnambiguousRegisterTest, AgreesWithTheWalkOnLongerHistories) {
   Tally tally;
-  ExpectAgreement(Model::kCasRegister, 60, 4'000, false, &tally);
-  ExpectAgreement(Model::kKv, 80, 4'000, false, &tally);
-  EXPECT_GT(tally.right, 1'000);
-  EXPECT_GT(tally.wrong, 1'000);
+  ExpectAgreement(Model::kCasRegister, 60, sut::Cases(4'000), false, &tally);
+  ExpectAgreement(Model::kKv, 80, sut::Cases(4'000), false, &tally);
+  EXPECT_GT(tally.right, sut::Cases(1'000));
+  EXPECT_GT(tally.wrong, sut::Cases(1'000));
 }
 
 // A register, "0" at first; operations as (write or read, value, invoke, complete).

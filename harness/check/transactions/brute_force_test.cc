@@ -8,9 +8,10 @@
 #include "harness/check/transactions/start_values.h"
 #include "harness/check/transactions/testing/small_history.h"
 #include "harness/check/transactions/transaction_judge.h"
+#include "sut/base/testing/cases.h"
 
 #ifndef HOLDFAST_RANDOM_HISTORIES
-#define HOLDFAST_RANDOM_HISTORIES 1000
+#define HOLDFAST_RANDOM_HISTORIES sut::Cases(1000)
 #endif
 
 namespace holdfast::check {

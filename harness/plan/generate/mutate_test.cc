@@ -10,6 +10,7 @@
 #include "harness/plan/generate/profile.h"
 #include "harness/plan/plan_text.h"
 #include "harness/plan/validate.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::plan {
 namespace {
@@ -20,14 +21,14 @@ Plan PlanOf(const char* profile, uint64_t seed) {
 
 TEST(MutateTest, EveryMutationIsAValidPlanThatDiffersFromItsBase) {
   int changed = 0;
-  for (uint64_t seed = 0; seed < 150; ++seed) {
+  for (uint64_t seed = 0; seed < sut::Cases(150U); ++seed) {
     const Plan base = PlanOf("everything", seed % 5);
     const Plan mutated = Mutate(base, PlanOf("disk", seed), seed, IntreeCapabilities());
     const absl::Status valid = Validate(mutated, IntreeCapabilities(), nullptr);
     ASSERT_TRUE(valid.ok()) << "seed " << seed << ": " << valid;
     changed += PrintPlan(mutated) != PrintPlan(base) ? 1 : 0;
   }
-  EXPECT_GE(changed, 140);
+  EXPECT_GE(changed, sut::Cases(140));
 }
 
 TEST(MutateTest, TheSameArgumentsGiveTheSamePlan) {

@@ -12,12 +12,13 @@
 #include "harness/plan/validate.h"
 #include "harness/run/run_plan.h"
 #include "harness/run/testing/workload_system.h"
+#include "sut/base/testing/cases.h"
 
 namespace holdfast::run {
 namespace {
 
 #ifndef HOLDFAST_WORKLOAD_PLANS
-#define HOLDFAST_WORKLOAD_PLANS 200
+#define HOLDFAST_WORKLOAD_PLANS sut::Cases(200U)
 #endif
 
 Result RunRandomPlan(WorkloadSystem* system, uint64_t seed, const char* profile = "general") {
