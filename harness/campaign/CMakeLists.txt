@@ -63,4 +63,5 @@ holdfast_library(holdfast_campaign SRCS ${sources}
 holdfast_test(holdfast_campaign_test SRCS ${tests}
   DEPS holdfast_campaign holdfast_sim holdfast_faults
   SLOW CampaignTest.*Cause* CampaignTest.WhereRunsTakeLong* CampaignTest.AResumed* CampaignTest.TheNext* CampaignTest.Merged*
-       RandomPlansTest.AGuided* RandomPlansTest.ARoundAims* Catalogue/CanaryBugTest.*)
+       RandomPlansTest.AGuided* RandomPlansTest.ARoundAims* Catalogue/CanaryBugTest.*
+       CampaignTest.ANightWithout* EnumerateTest.APairOfCrashes*)

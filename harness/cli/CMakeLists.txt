@@ -26,7 +26,8 @@ if(HOLDFAST_TCMALLOC)
   target_link_libraries(holdfast PRIVATE -Wl,--no-as-needed ${HOLDFAST_TCMALLOC} -Wl,--as-needed)
 endif()
 # These tests run whole campaigns, or many plans on real processes.
-set(slow *.ACampaignThatWasKilled*:*.ANightSays*:*.CtrlC*:*.TheShareOfRocksdb*:*.AFindingInRealProcesses*:*.AFindingOfTwoBuilds*)
+string(JOIN ":" slow *.ACampaignThat* *.AFindingInRealProcesses* *.AFindingOfTwoBuilds* *.AFindingThatCannotBeWritten* *.AHuntWrites*
+       *.ANight* *.AResultThatNobodyCanRead* *.CtrlC* *.EachRunOfAPlan* *.TheShareOfRocksdb*)
 set(of_etcd *.APlanNamesItsSystem)
 holdfast_test(holdfast_cli_test SRCS campaign_command_test.cc command_test.cc finding_command_test.cc
               DEPS holdfast_cli ${HOLDFAST_RE2} PARTS holdfast_cli_test=-${slow}:${of_etcd})
