@@ -41,6 +41,6 @@ add_subdirectory(bench)
 add_subdirectory(docs)
 include(HoldfastInstall)
 
-# With this target and `tests`, the compiler has seen every source file, so that CI meets all warnings.
+# The programs that no test of `tests` needs. CI builds them too, so that it meets their warnings.
 add_custom_target(other-programs)
 add_dependencies(other-programs check_bench compare_puts holdfast_etcd_defects_test holdfast_rocksdb_server server_bench write_labelled)

@@ -89,6 +89,8 @@ endfunction()
 # holdfast_test_part(NAME PROGRAM FILTER LABELS ... [TIMEOUT s]): the tests of a GoogleTest program that match the filter.
 function(holdfast_test_part name program filter)
   holdfast_command_test(${name} ${ARGN} NEEDS ${program} COMMAND $<TARGET_FILE:${program}> --gtest_filter=${filter})
+  # GoogleTest ends with the status 0 even if it has skipped all tests.
+  set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "PASSED  . 0 tests.\n.  SKIPPED . [^\n]*\n(.  SKIPPED . [^\n]*\n)*$")
 endfunction()
 
 # holdfast_test_each(PROGRAM FILTER LABELS ... [TIMEOUT s]): the same, with a test of ctest for each of them.

@@ -202,9 +202,14 @@ endforeach()
 set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=${holdfast} --check --programs=${systems}/rocksdb-11
   --programs=${systems}/litestream
   --programs=${systems}/mongodb --programs=${systems}/mysql --programs=${systems}/postgres-18 --programs=${systems}/redis-8 --programs=${systems}/valkey)
-set(all_systems etcd litestream mariadb mongodb mysql nats postgres postgres-18 redis redis-8 rocksdb rocksdb-11 sqlite valkey)
-holdfast_command_test(real_defects LABELS nightly ${all_systems} TIMEOUT 14400 COMMAND ${reproduce})
-holdfast_command_test(real_defects_by_plans LABELS nightly ${all_systems} TIMEOUT 14400 COMMAND ${reproduce} --plans)
+foreach(labels etcd mariadb mongodb mysql nats "postgres;postgres-18" "redis;redis-8" "rocksdb;rocksdb-11" "sqlite;litestream" valkey)
+  list(GET labels 0 system)
+  holdfast_command_test(real_defects_${system} LABELS nightly ${labels} TIMEOUT 14400 COMMAND ${reproduce} --system=${system})
+  if(NOT system MATCHES "mariadb|mysql|redis|rocksdb")
+    holdfast_command_test(real_defects_by_plans_${system} LABELS nightly ${labels} TIMEOUT 14400
+      COMMAND ${reproduce} --system=${system} --plans)
+  endif()
+endforeach()
 
 # Real processes: they wait most of the time, so several plans share a processor.
 add_command_test(process_ten_plans scenario 900 run --cluster=process --plans=${process_plans} --seed=20263 --jobs=5)

@@ -71,7 +71,9 @@ class DevTest(unittest.TestCase):
 
     def test_arguments_that_ctest_would_ignore_are_refused(self) -> None:
         self.expect("-j2 --timeout=600 --stop-on-failure", "unit pairs")
-        for arguments in ("postgres", "--al", "-Lredis", "--all -LE=redis", "-R", "--all -LE *server", "-R unit -U on", "--rerun-failed"):
+        self.expect("-R unit|pairs -E pairs", "unit")
+        for arguments in ("postgres", "--al", "-Lredis", "--all -LE=redis", "-R", "--all -LE *server", "-R unit -U on", "--rerun-failed",
+                          "-R unit --tests-regex pairs", "-E unit -E pairs", "--all -L nightly"):
             with self.subTest(arguments):
                 self.assertRegex(self.expect(arguments, "", status=2), "^dev: ")
 

@@ -12,6 +12,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scenarios/backups"))
+from verdicts import status_of  # noqa: E402
+
 HOLDFAST = os.path.abspath(sys.argv.pop(1))
 SOURCE = Path(__file__).resolve().parents[2]
 EXAMPLES = SOURCE / "harness/driver/example"
@@ -115,4 +118,4 @@ class VersionsOfMongodbTools(InFolder):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

@@ -15,7 +15,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from verdicts import NETWORK, SANDBOX, SKIPPED, need_abilities, need_system
+from verdicts import NETWORK, SANDBOX, SKIPPED, need_abilities, need_system, status_of
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 DUMP = 'pg_dump postgres >"$HOLDFAST_BACKUP/dump"'
@@ -167,4 +167,4 @@ if __name__ == "__main__":
                  'mount -t tmpfs -o mode=755 tmpfs /var/backups && exec "$@"')
         os.execvp("unshare", ["unshare", "--mount", "--net", "--ipc", "sh", "-c", SETUP, "sh", sys.executable, "-B",
                               __file__, str(HOLDFAST), *sys.argv[1:]])
-    unittest.main(verbosity=2)
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

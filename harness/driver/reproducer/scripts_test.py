@@ -14,6 +14,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[3] / "scenarios/backups"))
+from verdicts import status_of  # noqa: E402
+
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 SOURCE = Path(__file__).resolve().parents[3]
 TESTING = Path(__file__).resolve().with_name("testing")
@@ -197,4 +200,4 @@ class Needs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))
