@@ -41,8 +41,9 @@ done"""
 
 
 def copy_while_files_vanish(arguments: str) -> str:
-    """Runs cp, and does not fail for a file that the server has removed meanwhile."""
-    return f"""errors=$(LC_ALL=C cp {arguments} 2>&1) || [ -z "$(grep -v 'No such file' <<<"$errors" || true)" -a -n "$errors" ]"""
+    """Runs cp, and does not fail for a file that the server has removed or replaced meanwhile."""
+    return f"""errors=$(LC_ALL=C cp {arguments} 2>&1) ||
+  [ -z "$(grep -Ev 'No such file|replaced while' <<<"$errors" || true)" -a -n "$errors" ]"""
 
 
 def copy_again(*files: str) -> str:
@@ -128,8 +129,10 @@ while info=$({REDIS} INFO); [[ $info != *rdb_bgsave_in_progress:0* ]]; do
   ((SECONDS < 40)); sleep 0.1
 done
 [[ $info = *"$run"* && $info = *rdb_last_bgsave_status:ok* ]] || exit 1"""
+# The server replaces this file by a temporary one beside it. A pattern would match that too, and cp refuses a file that is replaced.
+MANIFEST = "appendonlydir/appendonly.aof.manifest"
 REWRITE_AOF = f"""until {REDIS} BGREWRITEAOF; do sleep 0.02; done
-while cmp -s <(grep 'type b' "$HOLDFAST_DIR"/appendonlydir/*.manifest) <(grep 'type b' "$HOLDFAST_BACKUP"/appendonlydir/*.manifest); do
+while cmp -s <(grep 'type b' "$HOLDFAST_DIR/{MANIFEST}") <(grep 'type b' "$HOLDFAST_BACKUP/{MANIFEST}"); do
   sleep 0.02
 done"""
 KEYS_AS_COMMANDS = r"""lua='local out = {}
@@ -307,7 +310,7 @@ WRONG: list[Case] = [
     # No plan rewrites the AOF of the sample database, so the command asks for that before it copies the manifest.
     Case("redis-live-copy-of-aof", "redis",
          sh('cp -a "$HOLDFAST_DIR/appendonlydir" "$HOLDFAST_BACKUP"', REWRITE_AOF,
-            'cp -a "$HOLDFAST_DIR"/appendonlydir/*.manifest "$HOLDFAST_BACKUP/appendonlydir"'),
+            f'cat "$HOLDFAST_DIR/{MANIFEST}" >"$HOLDFAST_BACKUP/{MANIFEST}"'),
          sh(AOF_CLEAR, 'cp -a "$HOLDFAST_BACKUP/appendonlydir" .'),
          mistake="The AOF is copied while a rewrite may run, so the manifest can name files that the backup lacks.",
          source=GITHUB + "redis/redis/issues/10063",
