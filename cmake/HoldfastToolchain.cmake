@@ -20,6 +20,8 @@ endif()
 
 # Failed checks name their file relative to the repository, wherever it was built.
 add_compile_options(-Wall -Wextra -fno-omit-frame-pointer -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
+# GCC takes a tenth less time if it collects no garbage below 1 GiB. The code is the same.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(HOLDFAST_WERROR)
   add_compile_options(-Werror)
 endif()
