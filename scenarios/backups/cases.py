@@ -32,11 +32,11 @@ def sh(*lines: str, options: str = "-euo pipefail") -> str:
     return "\n".join((f"set {options}", *lines))
 
 
-def after_changes(file: str, times: int = 2) -> str:
+def after_changes(file: str, times: int = 2, meanwhile: str = "sleep 0.02") -> str:
     """Waits until the file has changed so many times. The second change has begun after the wait did."""
     return f"""for _ in {{1..{times}}}; do
   old=$(cksum <{file})
-  while [ "$(cksum <{file})" = "$old" ]; do sleep 0.02; done
+  while [ "$(cksum <{file})" = "$old" ]; do {meanwhile}; done
 done"""
 
 
@@ -51,8 +51,6 @@ def copy_again(*files: str) -> str:
     return f'(cd "$HOLDFAST_DIR/data" && cp -a --parents {" ".join(files)} "$HOLDFAST_BACKUP/data")'
 
 
-# A transaction commits before each request of the command.
-INTERLEAVED = plan("pace: 1")
 # A copy of files that change can end in any of these.
 TORN = ("restore.command-fails", "restore.database-does-not-start", "restore.unreadable", "restore.mixed-moments",
         "restore.too-old", "restore.object-missing", "restore.object-extra", "restore.object-differs", "restore.position-behind",
@@ -104,6 +102,7 @@ MONGO = '--host="$HOLDFAST_HOST:$HOLDFAST_PORT"'
 MONGO_DUMP = f"mongodump {MONGO} --oplog --archive{TO_GZIP}"
 MONGO_RESTORE = f"mongorestore {MONGO} --drop --stopOnError --bypassDocumentValidation"
 MONGO_LOAD = f'gunzip <"$HOLDFAST_BACKUP/dump.gz" | {MONGO_RESTORE} --archive'
+MONGO_PLAIN_DUMP = f'mongodump {MONGO} --db=holdfast --out="$HOLDFAST_BACKUP/dump"'
 MONGO_LINKS = 'links=$(mktemp -d -p "$HOLDFAST_DIR")\n' + """trap 'rm -rf "$links"' EXIT"""
 MONGO_COPY_LINKS = 'cp -a "$links/data" "$HOLDFAST_BACKUP"'
 MONGO_NAMES = """names=$(python3 -c 'import sys, pymongo
@@ -188,9 +187,10 @@ RIGHT: list[Case] = [
 ]
 
 WRONG: list[Case] = [
-    # Here sed does to the dump what the terminal of `docker exec -t` or `ssh -t` does.
+    # Here sed does to the dump what the terminal of `docker exec -t` or `ssh -t` does. The header is spared: it has the time,
+    # so a line feed would be in it now and then, and pg_restore would fail in other ways.
     Case("postgres-dump-through-terminal", "postgres",
-         sh(r'''pg_dump -Fc postgres | LC_ALL=C sed 's/$/\r/' >"$HOLDFAST_BACKUP/dump"'''),
+         sh(r'''pg_dump -Fc postgres | { dd bs=1 count=51 status=none; LC_ALL=C sed 's/$/\r/'; } >"$HOLDFAST_BACKUP/dump"'''),
          sh('pg_restore --exit-on-error -d postgres "$HOLDFAST_BACKUP/dump"'),
          mistake="A binary dump passes through a terminal, which puts a carriage return before every line feed.",
          source=GITHUB + "dokku/dokku-postgres/issues/36",
@@ -257,11 +257,12 @@ WRONG: list[Case] = [
          source=GITHUB + "wal-g/wal-g/issues/31",
          finding=Finding("restore.unreadable", "can't be read.*pg_tblspc")),
 
-    Case("mongodb-no-oplog", "mongodb", sh(f"mongodump {MONGO} --db=holdfast --archive{TO_GZIP}"), sh(MONGO_LOAD),
+    Case("mongodb-no-oplog", "mongodb", sh(MONGO_PLAIN_DUMP), sh(f'{MONGO_RESTORE} --dir="$HOLDFAST_BACKUP/dump"'),
          mistake="Without --oplog, mongodump saves each collection at another moment.",
          source=GITHUB + "FootprintAI/Containarium/issues/1161",
-         finding=Finding("restore.mixed-moments", "not of one moment", INTERLEAVED,
-                         searched=("restore.rows-missing", "restore.rows-differ"))),
+         finding=Finding("restore.mixed-moments", "not of one moment", searched=("restore.rows-missing", "restore.rows-differ")),
+         forced_save=sh(MONGO_PLAIN_DUMP, after_changes('"$HOLDFAST_BACKUP/dump/holdfast/sample_orders.bson"',
+                                                        meanwhile=MONGO_PLAIN_DUMP + " --collection=sample_orders"))),
     Case("mongodb-restore-without-gzip", "mongodb",
          sh(f'mongodump {MONGO} --oplog --gzip --out="$HOLDFAST_BACKUP/dump"'),
          sh(f'{MONGO_RESTORE} --oplogReplay --dir="$HOLDFAST_BACKUP/dump"'),
@@ -336,8 +337,9 @@ WRONG: list[Case] = [
     Case("etcd-backup-of-version-2", "etcd",
          sh(f'ETCDCTL_API=2 etcdctl backup{ETCD_DATA} --backup-dir="$HOLDFAST_BACKUP/data"'),
          sh(COPY_BACK, ETCD_PEER, "client=http://$HOLDFAST_HOST:$HOLDFAST_PORT",
-            f'timeout 5 etcd --force-new-cluster{ETCD_DATA} {ETCD_MEMBER} --listen-peer-urls="$peer" \\',
-            '  --listen-client-urls="$client" --advertise-client-urls="$client" || [ $? = 124 ]'),
+            f'etcd --force-new-cluster{ETCD_DATA} {ETCD_MEMBER} --listen-peer-urls="$peer" \\',
+            '  --listen-client-urls="$client" --advertise-client-urls="$client" &',
+            'until etcdctl --endpoints="$client" endpoint health; do kill -0 $!; done', "kill $!", "wait $! || true"),
          mistake="The backup command of version 2 of the API leaves out all keys of version 3.",
          source=GITHUB + "etcd-io/etcd/issues/7615",
          finding=Finding("restore.object-missing", "the key .* is missing")),

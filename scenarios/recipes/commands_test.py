@@ -128,6 +128,7 @@ class Postgres(InFolder):
 
     def test_a_bare_sync_makes_the_archive_durable(self) -> None:
         script = self.copy("pg_basebackup") / "archive-wal"
+        self.replace(script.with_name("backup"), "tries < 50", "tries < 500")
         (self.folder / "power.plan").write_text(POWER_AFTER_ARCHIVING)
         run = ["run", "--recipe=mine", "--plan=power.plan", "--strict", "--disk=xfs", "--repeat=0", "--no-minimize"]
         script.write_text('#!/bin/sh\ncp "$1" "$2.new" && mv "$2.new" "$2" && sync\n')

@@ -27,6 +27,8 @@ constexpr std::chrono::seconds kStandStillMax(8);
 // not archived by then is not expected of the archive.
 constexpr std::chrono::seconds kStruckArchivingMax(15);
 constexpr std::chrono::seconds kArchivingMax(6);
+// A fault that waits for the end of an archiving would not strike without it.
+constexpr std::chrono::seconds kAwaitedArchivingMax(60);
 constexpr int kActionPollMs = 10;
 constexpr int kCheckpointsInAPause = 3;
 
@@ -200,8 +202,9 @@ absl::StatusOr<CommandRun> LoadedAction::Archive(Ambush* ambush) {
   if (answer.outcome() == Answer::indeterminate)
     return absl::UnavailableError("the log can't be switched: " + answer.reason());
   request.mutable_archive()->clear_finish_segment();
+  const auto unstruck_max = drill_.fault() == Drill::POWER_AFTER ? kAwaitedArchivingMax : kArchivingMax;
   while (answer.outcome() != Answer::ok &&
-         ActionClock::now() < begun + (ambush->struck().empty() ? kArchivingMax : kStruckArchivingMax)) {
+         ActionClock::now() < begun + (ambush->struck().empty() ? unstruck_max : kStruckArchivingMax)) {
     system_.channel().Run(kActionPollMs);
     ambush->Poll();
     if (ambush->has_cut_power()) break;
