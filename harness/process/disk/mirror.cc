@@ -87,6 +87,7 @@ void Mirror::Unmount() {
   fuse_session_unmount(session_);  // Only this call frees the library's copy of the path.
   fuse_session_destroy(std::exchange(session_, nullptr));
   const std::lock_guard lock(mutex_);
+  handles_.clear();
   known_.clear();
 }
 

@@ -107,6 +107,8 @@ class Mirror {
   std::mutex mutex_;                                           // of all that follows
   std::unordered_map<uint64_t, Known> known_;                  // to the kernel
   std::unordered_map<uint64_t, std::weak_ptr<Inode>> inodes_;  // by number, those that somebody still holds
+  // The open files and directories, by address. The kernel releases none that are open when the disk is unmounted.
+  std::unordered_map<uint64_t, std::shared_ptr<void>> handles_;
   Journal journal_;
   Syncs syncs_ = Syncs::kPass;
   bool has_held_sync_ = false;

@@ -59,6 +59,9 @@ int AttributesOf(const Inode& inode, struct stat* found) {
 class Requests {
  public:
   struct OpenFile {
+    OpenFile(InodePtr of, int opened) : inode(std::move(of)), file(opened) {}
+    ~OpenFile() { close(file); }
+
     InodePtr inode;
     int file;
     std::atomic<uint64_t> written_until = 0;
@@ -68,6 +71,9 @@ class Requests {
   };
 
   struct OpenDirectory {
+    OpenDirectory(InodePtr of, DIR* opened) : inode(std::move(of)), entries(opened) {}
+    ~OpenDirectory() { closedir(entries); }
+
     InodePtr inode;
     DIR* entries;
   };
@@ -99,8 +105,14 @@ class Requests {
     return is_stopped;
   }
 
+  // REQUIRES, as does GiveHandle: the Mirror's mutex is held.
+  static void KeepHandle(fuse_req_t request, std::shared_ptr<void> handle, fuse_file_info* info) {
+    info->fh = reinterpret_cast<uint64_t>(handle.get());
+    Self(request).handles_.emplace(info->fh, std::move(handle));
+  }
+
   static void GiveHandle(fuse_req_t request, const InodePtr& inode, int file, fuse_file_info* info) {
-    info->fh = reinterpret_cast<uint64_t>(new OpenFile{inode, file});
+    KeepHandle(request, std::make_shared<OpenFile>(inode, file), info);
     info->keep_cache = Self(request).gate_.is_counting() ? 0 : 1;  // Reads from the cache could not be counted.
     info->direct_io = Self(request).model_ == Model::kSimulator ? 1 : 0;
   }
@@ -291,7 +303,8 @@ class Requests {
     const InodePtr inode = Node(request, node);
     DIR* const entries = opendir(inode->path().c_str());
     if (entries == nullptr) return Answer(request, errno);
-    info->fh = reinterpret_cast<uint64_t>(new OpenDirectory{inode, entries});
+    const std::lock_guard lock(Self(request).mutex_);
+    KeepHandle(request, std::make_shared<OpenDirectory>(inode, entries), info);
     fuse_reply_open(request, info);
   }
 
@@ -313,8 +326,8 @@ class Requests {
   }
 
   static void ReleaseDir(fuse_req_t request, fuse_ino_t, fuse_file_info* info) {
-    closedir(HandleOf<OpenDirectory>(info)->entries);
-    delete HandleOf<OpenDirectory>(info);
+    const std::lock_guard lock(Self(request).mutex_);
+    Self(request).handles_.erase(info->fh);
     Answer(request, 0);
   }
 
@@ -433,6 +446,7 @@ class Requests {
     int file = open(inode->path().c_str(), O_RDWR | O_CLOEXEC);
     if (file < 0 && (info->flags & O_ACCMODE) == O_RDONLY) file = open(inode->path().c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) return Answer(request, errno);
+    const std::lock_guard lock(Self(request).mutex_);
     GiveHandle(request, inode, file, info);
     fuse_reply_open(request, info);
   }
@@ -451,10 +465,10 @@ class Requests {
   }
 
   static void Release(fuse_req_t request, fuse_ino_t, fuse_file_info* info) {
-    const std::unique_ptr<OpenFile> open(HandleOf<OpenFile>(info));
-    close(open->file);
+    const OpenFile& open = *HandleOf<OpenFile>(info);
     const std::lock_guard lock(Self(request).mutex_);
-    open->inode->closed_after_truncated = std::max(open->inode->closed_after_truncated, open->truncated);
+    open.inode->closed_after_truncated = std::max(open.inode->closed_after_truncated, open.truncated);
+    Self(request).handles_.erase(info->fh);
     Answer(request, 0);
   }
 
