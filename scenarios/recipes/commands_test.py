@@ -132,7 +132,7 @@ class Postgres(InFolder):
         (self.folder / "power.plan").write_text(POWER_AFTER_ARCHIVING)
         run = ["run", "--recipe=mine", "--plan=power.plan", "--strict", "--disk=xfs", "--repeat=0", "--no-minimize"]
         script.write_text('#!/bin/sh\ncp "$1" "$2.new" && mv "$2.new" "$2" && sync\n')
-        self.holdfast(*run)
+        self.assertRegex(self.holdfast(*run), r"power lost afterwards +held")
         self.replace(script, " && sync", "")
         self.assertRegex(self.holdfast(*run, status=1), r"the power went.*\ncode: restore\.latest-(is-wrong|lacks-commits)\n")
 

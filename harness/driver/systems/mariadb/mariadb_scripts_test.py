@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[4] / "scenarios/backups"))
 from backups_test import check  # noqa: E402
-from cases import CLEAR, COPY_BACK, COPY_OUT, INTERLEAVED, LIVE_COPY_OUT, TO_GZIP, TORN, Case, after_changes, copy_again, sh  # noqa: E402
+from cases import CLEAR, COPY_BACK, COPY_OUT, LIVE_COPY_OUT, TO_GZIP, TORN, Case, after_changes, copy_again, sh  # noqa: E402
 from verdicts import BACKUP as PLAIN, Finding, plan, run_tests  # noqa: E402
 
 DUMP = "mariadb-dump --single-transaction --routines --events"
@@ -20,6 +20,8 @@ LOAD = 'gunzip <"$HOLDFAST_BACKUP/dump.gz" | mariadb holdfast'
 LOAD_ALL = LOAD.removesuffix(" holdfast")
 BACKUP = 'mariadb-backup --backup --target-dir="$HOLDFAST_BACKUP/data"'
 PREPARE = 'mariadb-backup --prepare --target-dir="$HOLDFAST_BACKUP/data"'
+# A transaction commits before each request of the command.
+INTERLEAVED = plan("pace: 1")
 CASES = [
     Case("dump", "mariadb", sh(f"{DUMP} holdfast{TO_GZIP}"), sh(LOAD)),
     Case("dump-of-rows", "mariadb", sh(f"mariadb-dump --single-transaction --no-create-info --skip-triggers holdfast{TO_GZIP}"), sh(LOAD),
