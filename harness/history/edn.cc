@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/history/edn_number.h"
+#include "harness/history/edn_plain.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::history {
@@ -130,7 +131,6 @@ bool EdnReader::Next(EdnValue* value) {
     }
     top_line_ = source_->line();
     top_column_ = source_->column();
-    *value = EdnValue();
     return Read(value, 0);
   }
 }
@@ -141,6 +141,13 @@ bool EdnReader::Read(EdnValue* value, int depth) {
   const int64_t line = source_->line();
   const int64_t column = source_->column();
   const auto read = [&] {
+    const Syntax syntax = json_ ? Syntax::kJson : Syntax::kEdn;
+    if (const size_t size = ReadPlainCollection(source_->Unread(), syntax, line, column, depth, value); size > 0) {
+      Take();
+      source_->Skip(size - 1);
+      return true;
+    }
+    *value = EdnValue();
     const int c = source_->Peek();
     switch (c) {
       case '[':
@@ -174,39 +181,12 @@ bool EdnReader::Read(EdnValue* value, int depth) {
   return true;
 }
 
-// Most items are whole numbers and keywords in their only spelling. This takes those that come next in the line, and
-// leaves anything else to Read, which is slower.
-void EdnReader::TakePlainItems(std::vector<EdnValue>* items) {
-  if (line_blank_) return;
-  const std::string_view unread = source_->Unread();
-  size_t taken = 0;
-  while (true) {
-    while (taken < unread.size() && (unread[taken] == ' ' || unread[taken] == ',')) ++taken;
-    if (taken == unread.size()) break;
-    const bool is_keyword = unread[taken] == ':';
-    const size_t begin = taken + (is_keyword ? 1 : 0);
-    size_t end = begin;
-    while (end < unread.size() && (is_keyword ? !IsEdnDelimiter(unread[end]) : IsDigit(unread[end]))) ++end;
-    if (end == begin || end == unread.size() || !IsEdnDelimiter(unread[end])) break;
-    if (is_keyword ? unread[begin] == ':' : unread[begin] == '0' && end > begin + 1) break;
-    EdnValue& item = items->emplace_back();
-    item.type = is_keyword ? EdnValue::Type::kKeyword : EdnValue::Type::kNumber;
-    item.text.append(unread.data() + begin, end - begin);
-    item.line = source_->line();
-    item.column = source_->column() + static_cast<int64_t>(taken);
-    taken = end;
-  }
-  source_->Skip(taken);
-}
-
 bool EdnReader::ReadItems(EdnValue* value, EdnValue::Type type, char close, int depth) {
   value->type = type;
   Take();
   std::vector<EdnValue>& items = open_items_[static_cast<size_t>(depth)];
   items.clear();
-  const bool has_colons = json_ && type == EdnValue::Type::kMap;
   while (true) {
-    if (!has_colons && depth < kEdnDepthMax) TakePlainItems(&items);
     if (!SkipBlankAndDiscarded(depth)) return FailAtEnd("the text ends within a list");
     if (source_->Peek() == close) break;
     const bool key = type == EdnValue::Type::kMap && items.size() % 2 == 0;

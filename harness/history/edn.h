@@ -47,7 +47,7 @@ class EdnReader {
   explicit EdnReader(TextSource* source, Syntax syntax = Syntax::kEdn)
       : source_(source), json_(syntax == Syntax::kJson) {}
 
-  // False at the end of the text, or on an error (then error().message is set).
+  // False at the end of the text, or on an error (then error().message is set). Uses the memory of `value` again.
   bool Next(EdnValue* value);
   const ParseError& error() const { return error_; }
   // True if the error is that the text ends within its last value, or before the end of the outer list.
@@ -56,9 +56,7 @@ class EdnReader {
  private:
   bool SkipBlank();
   bool SkipBlankAndDiscarded(int depth);
-  // REQUIRES: the value is new.
   bool Read(EdnValue* value, int depth);
-  void TakePlainItems(std::vector<EdnValue>* items);
   bool ReadItems(EdnValue* value, EdnValue::Type type, char close, int depth);
   bool TakeColon();
   bool ReadString(EdnValue* value);

@@ -2,10 +2,13 @@
 // equal byte strings.
 #include "harness/history/edn.h"
 
+#include <array>
 #include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "harness/history/edn_text.h"
@@ -38,6 +41,30 @@ std::string TextOf(const std::string& value) {
   EXPECT_EQ(parsed.error.message, "") << value;
   if (parsed.texts.size() != 1) return "not one value";
   return parsed.texts[0].substr(4, parsed.texts[0].size() - 5);
+}
+
+// A collection within one line takes another way through the reader than one with a line for each item.
+TEST(EdnReaderTest, LinesMakeNoDifference) {
+  constexpr std::array kPieces = {"[",       "]",     "{",   "}",    "(",   ")",   "0",    "07",   "12",   "-3",
+                                  "4N",      ":a",    "::b", ":c/d", ":",   "nil", "nily", "true", "\"\"", "\"[,\"",
+                                  "\"\\n\"", ":e\\f", "#{",  "#_",   "1.5", "5:",  "é",    ":é"};
+  std::mt19937_64 random(1);
+  int valid = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    std::string in_one_line, in_many_lines;
+    for (int entry = 0; entry < 2; ++entry) {
+      std::vector<std::string> pieces = {"{", ":v", "["};
+      for (uint64_t count = random() % 6; count > 0; --count) pieces.emplace_back(kPieces[random() % kPieces.size()]);
+      pieces.insert(pieces.end(), {"]", "}", ""});
+      in_one_line += absl::StrJoin(pieces, " ");
+      in_many_lines += absl::StrJoin(pieces, "\n");
+    }
+    const Parsed one = ReadAll(in_one_line), many = ReadAll(in_many_lines);
+    ASSERT_EQ(one.texts, many.texts) << in_one_line;
+    ASSERT_EQ(one.error.message.empty(), many.error.message.empty()) << in_one_line;
+    valid += one.error.message.empty() ? 1 : 0;
+  }
+  EXPECT_GT(valid, 1000);
 }
 
 TEST(EdnReaderTest, EveryFormThatPrWritesIsRead) {

@@ -149,6 +149,18 @@ std::string_view WithoutUnit(std::string_view name) {
   return name;
 }
 
+// Most entries have only Jepsen's own names, which are quicker to compare than to hash.
+const Name* FindUsual(std::string_view name) {
+  static constexpr std::pair<std::string_view, Name> kUsual[] = {
+      {"f", {Field::kFunction, 0}},  {"type", {Field::kType, 0}},   {"time", {Field::kTime, 0}},
+      {"value", {Field::kValue, 0}}, {"index", {Field::kIndex, 0}}, {"process", {Field::kProcess, 0}}};
+#pragma GCC unroll 6
+  for (const auto& [usual, meaning] : kUsual) {
+    if (name == usual) return &meaning;
+  }
+  return nullptr;
+}
+
 const Name* Find(std::string_view name) {
   const auto exact = Names().find(name);
   if (exact != Names().end()) return &exact->second;
@@ -168,17 +180,19 @@ EntryFields::EntryFields(EdnValue* map) {
     const EdnValue& key = map->items[i];
     EdnValue* const value = &map->items[i + 1];
     if (key.type != EdnValue::Type::kKeyword && key.type != EdnValue::Type::kString) continue;
-    const std::string_view bare = WithoutNamespace(key.text);
-    const Name* const name = Find(bare);
+    const Name* const usual = FindUsual(key.text);
+    const std::string_view bare = usual != nullptr ? key.text : WithoutNamespace(key.text);
+    const Name* const name = usual != nullptr ? usual : Find(bare);
     if (name == nullptr) continue;
     const int rank = name->rank + (bare.size() == key.text.size() ? 0 : kRankOfNamespace);
     // Some tools write {"type": "put", "event": "invoke"}, others {"op": "invoke", "f": "put"}.
     std::optional<JepsenEvent::Type> type;
-    const bool names_type = !value->collection() && JepsenTypeFromName(value->text, &type);
+    const bool may_name_type = name->field == Field::kType || (name->field == Field::kFunction && name->rank > 0);
+    const bool names_type = may_name_type && !value->collection() && JepsenTypeFromName(value->text, &type);
     if (name->field == Field::kType && !names_type && value->type != EdnValue::Type::kNumber) {
       note(Field::kFunction, rank + kRankOfSecondMeaning, value);
       note(Field::kType, rank + kRankOfSecondMeaning, value);
-    } else if (name->field == Field::kFunction && name->rank > 0 && names_type) {
+    } else if (name->field == Field::kFunction && names_type) {
       note(Field::kType, rank + kRankOfSecondMeaning, value);
       note(Field::kFunction, rank + kRankOfSecondMeaning, value);
     } else {

@@ -127,14 +127,17 @@ bool EntryReader::AddEvent(const EdnValue& entry, const EntryFields& fields) {
   EdnValue* const steps = fields[event.type == EventType::kInvoke ? Field::kInput : Field::kOutput];
   if (steps != nullptr && HoldsSteps(*steps)) value = steps;
   event.has_value = value != nullptr;
-  if (value != nullptr) event.value = std::move(*value);
+  if (value != nullptr) {
+    event.set_value(std::move(*value));
+    value->items.swap(events_.spent.items);
+  }
   if (fields[Field::kExpected] != nullptr && event.f != kAbsent && events_.name(event.f) == "cas") {
     EdnValue* const replacement = fields[Field::kNew];
     EdnValue pair;
     pair.type = EdnValue::Type::kList;
     pair.items.push_back(std::move(*fields[Field::kExpected]));
-    pair.items.push_back(std::move(replacement == nullptr ? event.value : *replacement));
-    event.value = std::move(pair);
+    pair.items.push_back(replacement == nullptr ? event.TakeValue() : std::move(*replacement));
+    event.set_value(std::move(pair));
     event.has_value = true;
   }
   events_.list.push_back(std::move(event));

@@ -172,8 +172,10 @@ void EtcdRequests::ForgetLeased(JepsenEvents* events) const {
            leased_.contains(part.items[1].text);
   };
   for (JepsenEvent& event : events->list) {
-    if (event.value.type == Type::kList) std::erase_if(event.value.items, vanished);
-    if (event.value.nil() && leased_.contains(events->keys[event.key].text)) event.has_value = false;
+    EdnValue value = event.TakeValue();
+    if (value.type == Type::kList) std::erase_if(value.items, vanished);
+    event.set_value(std::move(value));
+    if (event.value().nil() && leased_.contains(events->keys[event.key].text)) event.has_value = false;
   }
 }
 

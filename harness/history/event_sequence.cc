@@ -216,18 +216,19 @@ class Sequencer {
     if (call.key != 0 && end.key != 0 && call.key != end.key) return false;
     if (call.digest != 0 && end.digest != 0) return call.digest == end.digest;
     // A failure may say why in the place of the value.
-    if (call.value.nil() || end.value.nil() || end.type != EventType::kOk) return true;
-    const std::vector<EdnValue>& asked = call.value.items;
-    const std::vector<EdnValue>& answered = end.value.items;
-    if (!call.value.collection()) {
+    if (call.value().nil() || end.value().nil() || end.type != EventType::kOk) return true;
+    const std::vector<EdnValue>& asked = call.value().items;
+    const std::vector<EdnValue>& answered = end.value().items;
+    if (!call.value().collection()) {
       // The end of an increment may be [delta sum].
-      return EdnText(call.value) == EdnText(end.value.collection() && !answered.empty() ? answered[0] : end.value);
+      return EdnText(call.value()) ==
+             EdnText(end.value().collection() && !answered.empty() ? answered[0] : end.value());
     }
     // The answer of a batch holds more than its call.
     if (!asked.empty() && asked[0].collection()) return true;
     // The call of a read may hold the key, and nothing of the value.
     const bool reads = asked.size() == 2 && answered.size() == 2 && asked[1].nil();
-    return reads ? EdnText(asked[0]) == EdnText(answered[0]) : EdnText(call.value) == EdnText(end.value);
+    return reads ? EdnText(asked[0]) == EdnText(answered[0]) : EdnText(call.value()) == EdnText(end.value());
   }
 
   // Notes the calls of one process and moment that might have each other's ends, if that makes a difference.
@@ -251,7 +252,7 @@ class Sequencer {
     const auto same = [&](uint32_t one, uint32_t other) {
       // Digests do not tell whether two answers are the same.
       if (list_[one].digest != list_[other].digest || (list_[one].digest != 0 && IsEnd(one))) return false;
-      return list_[one].type == list_[other].type && EdnText(list_[one].value) == EdnText(list_[other].value);
+      return list_[one].type == list_[other].type && EdnText(list_[one].value()) == EdnText(list_[other].value());
     };
     const bool ask_the_same = list_[a].f == list_[b].f && list_[a].key == list_[b].key && same(a, b);
     const bool began_together = list_[a].time == list_[b].time;

@@ -111,31 +111,31 @@ class JepsenBuilder {
 
   // The value of a call, or, where only the end knows it, that of the end.
   const EdnValue& ValueOf(size_t call) const {
-    const EdnValue& value = events_[call].value;
+    const EdnValue& value = events_[call].value();
     const JepsenEvent* const end = EndOf(call);
     // Behind :info, a keyword says what went wrong.
-    const bool tells =
-        end != nullptr && !end->value.nil() &&
-        (end->type == EventType::kOk || (end->type == EventType::kInfo && end->value.type != EdnValue::Type::kKeyword));
+    const bool tells = end != nullptr && !end->value().nil() &&
+                       (end->type == EventType::kOk ||
+                        (end->type == EventType::kInfo && end->value().type != EdnValue::Type::kKeyword));
     if (!tells) return value;
     const Tuple tuple = TupleOf(value);
     const bool open = value.nil() || (tuple.key != nullptr && tuple.value->nil());
-    return open || CompletesCompare(call) ? end->value : value;
+    return open || CompletesCompare(call) ? end->value() : value;
   }
 
   // True if the call is a compare-and-set that leaves a value open, and its end tells it.
   bool CompletesCompare(size_t call) const {
     const JepsenEvent& event = events_[call];
     const JepsenEvent* const end = EndOf(call);
-    return event.type == EventType::kInvoke && end != nullptr && !event.value.nil() && FunctionOf(event) == "cas" &&
-           FillsGap(event.value, end->value);
+    return event.type == EventType::kInvoke && end != nullptr && !event.value().nil() && FunctionOf(event) == "cas" &&
+           FillsGap(event.value(), end->value());
   }
 
   void Decide() {
     std::set<std::string_view> names;
     for (const JepsenEvent& event : events_) {
       names.insert(FunctionOf(event));
-      says_absent_ = says_absent_ || event.value.keyword("absent");
+      says_absent_ = says_absent_ || event.value().keyword("absent");
     }
     for (size_t i = 0; i < events_.size() && !leaves_expected_open_; ++i) leaves_expected_open_ = CompletesCompare(i);
     compares_ = options_.failed_cas_differed;
@@ -192,7 +192,7 @@ class JepsenBuilder {
       any = true;
       if (f == "cas") pairs = tuple.value->type == EdnValue::Type::kList && tuple.value->items.size() == 2;
       // The two members of a set are no key and value.
-      if (adds && f == "read" && event.value.nil()) {
+      if (adds && f == "read" && event.value().nil()) {
         pairs = !tuple.key->collection() && tuple.value->collection();
       }
     }
@@ -210,10 +210,10 @@ class JepsenBuilder {
         set_ = set_ || (!value.nil() && !EdnInteger(value, &number));
         // An answer [delta new] tells the sum.
         counts =
-            counts || (end != nullptr && end->type == EventType::kOk && EdnInteger(Part(events_[i].value), &number) &&
-                       Part(end->value).type == EdnValue::Type::kList);
+            counts || (end != nullptr && end->type == EventType::kOk && EdnInteger(Part(events_[i].value()), &number) &&
+                       Part(end->value()).type == EdnValue::Type::kList);
       } else if (end != nullptr && end->type == EventType::kOk) {
-        const EdnValue& value = Part(end->value);
+        const EdnValue& value = Part(end->value());
         set_ = set_ || value.collection();
         counts = counts || value.type == EdnValue::Type::kNumber;
       }
@@ -370,7 +370,7 @@ class JepsenBuilder {
     Operation* const op = &history_.operations[operation_of_[sequence_.partner[position]]];
     if (sequence_.doubtful.contains(sequence_.partner[position])) return true;
     const bool writes = op->kind == Kind::kWrite || op->kind == Kind::kCompareAndSet;
-    if (event.type == EventType::kInfo || (writes && Part(event.value).keyword("timed-out"))) {
+    if (event.type == EventType::kInfo || (writes && Part(event.value()).keyword("timed-out"))) {
       return true;  // it may take effect at any later time
     }
     op->complete = now_;
@@ -389,7 +389,7 @@ class JepsenBuilder {
 
   // A failure repeats the value of its call; anything else in its place says why it failed.
   bool HasReason(const JepsenEvent& event) const {
-    const EdnValue& part = Part(event.value);
+    const EdnValue& part = Part(event.value());
     const bool repeats = part.nil() || (FunctionOf(event) == "cas" ? part.type == EdnValue::Type::kList
                                                                    : part.type != EdnValue::Type::kKeyword);
     return event.has_reason || !repeats;
@@ -397,16 +397,16 @@ class JepsenBuilder {
 
   bool Answer(const JepsenEvent& event, Operation* op) {
     const bool reads = op->kind == Kind::kGet || op->kind == Kind::kRead;
-    if (event.value.keyword("absent")) {
+    if (event.value().keyword("absent")) {
       if (reads) op->value = kAbsent;
       return true;
     }
-    if (reads && (!event.has_value || (event.value.nil() && says_absent_))) return true;
-    const bool flat = op->kind == Kind::kCompareAndSet && IsFlatCompare(event.value);
-    if (independent_ && !event.value.nil() && TupleOf(event.value).key == nullptr && !flat) {
+    if (reads && (!event.has_value || (event.value().nil() && says_absent_))) return true;
+    const bool flat = op->kind == Kind::kCompareAndSet && IsFlatCompare(event.value());
+    if (independent_ && !event.value().nil() && TupleOf(event.value()).key == nullptr && !flat) {
       return Fail(event, "the :value is [key value] in the other entries, but not here");
     }
-    const EdnValue& value = Part(event.value);
+    const EdnValue& value = Part(event.value());
     switch (op->kind) {
       case Kind::kGet:
       case Kind::kRead:

@@ -13,9 +13,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -44,7 +46,18 @@ struct JepsenEvent {
   // Not 0: an EventConsumer has taken the steps of a transaction from the value. This is a hash of what the call and
   // its end have in common.
   uint32_t digest = 0;
-  EdnValue value;
+
+  // The value lies apart, since most of a long history's memory would otherwise be values that a consumer has taken.
+  const EdnValue& value() const {
+    static const EdnValue kNil;
+    return value_ == nullptr ? kNil : *value_;
+  }
+  void set_value(EdnValue value) { value_ = std::make_unique<EdnValue>(std::move(value)); }
+  // Leaves nil.
+  EdnValue TakeValue() { return value_ == nullptr ? EdnValue() : std::move(*std::exchange(value_, nullptr)); }
+
+ private:
+  std::unique_ptr<EdnValue> value_;
 };
 
 // The events of one file, as they stand there.
@@ -60,6 +73,8 @@ class JepsenEvents {
   // What to say if the ends of calls can't be found for that reason; its message is empty if they can.
   ParseError unpaired;
   std::string remark;  // what was left out, and where; empty: nothing
+  // A value that an EventConsumer is done with. A later one is read into its memory.
+  EdnValue spent;
 
   std::string_view name(Symbol symbol) const { return names.text(symbol); }
   // Returns the number of a key; equal keys have the same one.

@@ -162,7 +162,10 @@ class LogReader {
     }
     event->f = events_.names.Intern(FunctionFromName(f.text));
     event->has_value = source.Head(text.size()).find_first_not_of(kLogBlanks) != std::string_view::npos;
-    if (event->has_value && !reader.Next(&event->value)) {
+    EdnValue value;
+    const bool is_read = !event->has_value || reader.Next(&value);
+    event->set_value(std::move(value));
+    if (!is_read) {
       // The text after a failed operation is its reason, in any words.
       event->has_value = false;
       event->has_reason = event->type == JepsenEvent::Type::kFail || event->type == JepsenEvent::Type::kInfo;

@@ -87,17 +87,17 @@ bool OperationEntries::Ask(const EdnValue& entry, const EntryFields& asked, Jeps
   const EdnValue* const replacement = asked[Field::kNew];
   call->has_value = true;
   if (f == "cas" && expected != nullptr && (replacement != nullptr || value != nullptr)) {
-    call->value = ListOf(*expected, replacement != nullptr ? *replacement : *value);
+    call->set_value(ListOf(*expected, replacement != nullptr ? *replacement : *value));
   } else if (value != nullptr) {
-    call->value = *value;
+    call->set_value(*value);
   } else if (replacement != nullptr) {
-    call->value = *replacement;
+    call->set_value(*replacement);
   } else if (expected != nullptr) {
-    call->value = *expected;  // the first of several arguments
+    call->set_value(*expected);  // the first of several arguments
   } else {
     call->has_value = false;
   }
-  writes_blank_ = writes_blank_ || (call->value.type == Type::kString && call->value.text.empty());
+  writes_blank_ = writes_blank_ || (call->value().type == Type::kString && call->value().text.empty());
   return true;
 }
 
@@ -126,14 +126,14 @@ void OperationEntries::Answer(const EntryFields& fields, const EntryFields& answ
   if (value == nullptr || (value == output && value->nil())) return;
   if (IsRead(f)) {
     end->has_value = true;
-    end->value = *value;
+    end->set_value(*value);
     if (value->type == Type::kString && value->text.empty()) blank_reads_.push_back(events_.list.size());
   } else if (f == "increment" && output != nullptr && value->type == Type::kNumber) {
     end->has_value = true;
-    end->value = ListOf(events_.list.back().value, *value);
+    end->set_value(ListOf(events_.list.back().value(), *value));
   } else if ((output != nullptr || f == "txn") && (value->collection() || value->type == Type::kMap)) {
     end->has_value = true;
-    end->value = *value;
+    end->set_value(*value);
   }
 }
 
@@ -150,7 +150,11 @@ bool OperationEntries::Add(const EdnValue& entry, const EntryFields& fields) {
   for (const Field field : {Field::kCall, Field::kReturn}) {
     if (fields.Has(field) && !fields.Time(field).has_value()) return Fail(entry, NoTime(*fields[field]));
   }
-  JepsenEvent end = call;
+  JepsenEvent end;
+  end.line = call.line;
+  end.column = call.column;
+  end.call = call.call;
+  end.process = call.process;
   end.time = returned;
   EdnValue* const input = fields[Field::kInput];
   EdnValue* const output = fields[Field::kOutput];
@@ -161,8 +165,8 @@ bool OperationEntries::Add(const EdnValue& entry, const EntryFields& fields) {
     if (request.f.empty()) return true;
     call.f = end.f = events_.names.Intern(request.f);
     call.key = end.key = events_.AddKey(std::move(request.key));
-    call.value = std::move(request.asked);
-    end.value = std::move(request.answered);
+    call.set_value(std::move(request.asked));
+    end.set_value(std::move(request.answered));
     call.has_value = end.has_value = true;
     end.type = request.known ? EventType::kOk : EventType::kInfo;
     events_.list.push_back(std::move(call));
@@ -188,7 +192,7 @@ void OperationEntries::Finish() {
   // In Go, a text that is not there is empty: unless somebody wrote that, a read of it found nothing.
   if (writes_blank_) return;
   for (const size_t read : blank_reads_) {
-    if (read < events_.list.size()) events_.list[read].value = EdnValue();
+    if (read < events_.list.size()) events_.list[read].set_value(EdnValue());
   }
 }
 

@@ -70,6 +70,7 @@ class TextSource {
   }
 
   // The bytes that have been read and not consumed; empty only at the end. Valid until the next Peek that reads on.
+  // A zero byte follows them.
   std::string_view Unread() {
     if (cursor_ == end_) Refill();
     return {window_.data() + cursor_, end_ - cursor_};
@@ -171,12 +172,10 @@ class TextSource {
     }
     if (end_ + kSlackBytes == window_.size()) window_.resize(window_.size() * 2);
     const size_t count = reader_(window_.data() + end_, window_.size() - kSlackBytes - end_);
-    if (count == 0) {
-      done_ = true;
-      return false;
-    }
     end_ += count;
-    return true;
+    window_[end_] = '\0';
+    done_ = count == 0;
+    return !done_;
   }
 
   Reader reader_;

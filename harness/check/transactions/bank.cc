@@ -18,7 +18,7 @@ class Bank : public WorkloadReader {
   Bank(const BankOptions& options, PlainVerdict* verdict) : options_(options), verdict_(*verdict) {}
 
   absl::Status Take(uint32_t /*position*/, std::string_view f, history::JepsenEvent* event) override {
-    const history::EdnValue balances = std::exchange(event->value, {});
+    const history::EdnValue balances = event->TakeValue();
     if (f != "read" || event->type != history::JepsenEvent::Type::kOk || balances.nil()) return absl::OkStatus();
     if (balances.type != history::EdnValue::Type::kMap) {
       return absl::InvalidArgumentError("a read of all accounts returns a map from accounts to balances");

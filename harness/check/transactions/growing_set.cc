@@ -33,9 +33,9 @@ class GrowingSet : public WorkloadReader {
     Content& content = contents_.back();
     content = {.begin = found_.size(), .line = event->line, .is_read = f == "read"};
     if (!content.is_read) {
-      if (!event->value.nil()) found_.push_back(names_.Intern(BytesOf(event->value, &bytes_)));
-    } else if (event->type == history::JepsenEvent::Type::kOk && !event->value.nil()) {
-      const history::EdnValue set = std::exchange(event->value, {});
+      if (!event->value().nil()) found_.push_back(names_.Intern(BytesOf(event->value(), &bytes_)));
+    } else if (event->type == history::JepsenEvent::Type::kOk && !event->value().nil()) {
+      const history::EdnValue set = event->TakeValue();
       if (!set.collection()) return absl::InvalidArgumentError("a read of a set returns a collection");
       for (const history::EdnValue& element : set.items) found_.push_back(names_.Intern(BytesOf(element, &bytes_)));
       ++verdict_.read_count;

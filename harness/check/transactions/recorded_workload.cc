@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "harness/check/transactions/growing_set.h"
 
@@ -50,7 +51,7 @@ void RecordedWorkload::Begin(Workload workload) {
 
 void RecordedWorkload::Recognize(const history::JepsenEvents& events, const history::JepsenEvent& event) {
   const std::string_view f = events.name(event.f);
-  const history::EdnValue& value = event.value;
+  const history::EdnValue& value = event.value();
   const bool has_accounts = value.type == history::EdnValue::Type::kMap && !value.items.empty() && event.key == 0;
   if (f == "transfer" || (f == "read" && has_accounts)) return Begin(Workload::kBank);
   const bool is_single = f == "read" || f == "write";
@@ -84,6 +85,7 @@ bool RecordedWorkload::Take(history::JepsenEvents* events, history::ParseError* 
     if (!is_known && event.type != history::JepsenEvent::Type::kInvoke) continue;
     const absl::Status status =
         is_known ? reader_->Take(taken_, f, &event) : absl::InvalidArgumentError(NoSuchFunction(workload_, f));
+    if (HasIsolationLevel(workload_)) events->spent = event.TakeValue();
     if (status.ok()) continue;
     *error = {event.line, event.column, std::string(status.message())};
     return false;

@@ -32,10 +32,14 @@ KeyId TransactionHistory::Key(std::string_view name, bool is_register) {
 
 ElementId TransactionHistory::Element(KeyId key, std::string_view value) {
   const history::Symbol symbol = names_.Intern(value);
-  const auto [at, is_new] =
-      element_of_.try_emplace(uint64_t{key} << 32 | symbol, static_cast<ElementId>(elements_.size()));
-  if (is_new) elements_.push_back({key, symbol, BitsOf(value)});
-  return at->second;
+  constexpr Neighbours kNew = {kNone, kNone, kNone, kNone};
+  ElementId& element =
+      element_of_.try_emplace(uint64_t{key} << 32 | symbol / kNew.size(), kNew).first->second[symbol % kNew.size()];
+  if (element == kNone) {
+    element = static_cast<ElementId>(elements_.size());
+    elements_.push_back({key, symbol, BitsOf(value)});
+  }
+  return element;
 }
 
 ElementId TransactionHistory::Element(KeyId key, std::string_view value, uint32_t place) {
@@ -123,7 +127,7 @@ int64_t TransactionHistory::ByteCount() const {
          static_cast<int64_t>(transactions_.capacity() * (sizeof(Transaction) + sizeof(AccessRange)) +
                               accesses_.capacity() * sizeof(Access) + elements_read_.capacity() * sizeof(ElementId) +
                               keys_.capacity() * sizeof(KeyRecord) + elements_.capacity() * sizeof(ElementRecord) +
-                              element_of_.capacity() * (sizeof(uint64_t) + sizeof(uint64_t) + 1));
+                              element_of_.capacity() * (sizeof(uint64_t) + sizeof(Neighbours) + 1));
 }
 
 }  // namespace holdfast::check

@@ -11,6 +11,7 @@
 #ifndef HOLDFAST_HARNESS_CHECK_TRANSACTIONS_TRANSACTION_HISTORY_H_
 #define HOLDFAST_HARNESS_CHECK_TRANSACTIONS_TRANSACTION_HISTORY_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -125,7 +126,9 @@ class TransactionHistory {
   std::vector<KeyId> key_of_name_;  // by symbol; kNone: no key
   std::vector<KeyRecord> keys_;
   std::vector<ElementRecord> elements_;
-  absl::flat_hash_map<uint64_t, ElementId> element_of_;  // by key and symbol of the value
+  // By key and symbol of the value. Values that follow one another share an entry, which is then in the cache.
+  using Neighbours = std::array<ElementId, 4>;
+  absl::flat_hash_map<uint64_t, Neighbours> element_of_;
   std::vector<Transaction> transactions_;
   std::vector<AccessRange> ranges_;  // by transaction
   std::vector<Access> accesses_;

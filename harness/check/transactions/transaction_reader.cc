@@ -61,8 +61,8 @@ class TransactionReader : public WorkloadReader {
   TransactionReader(Workload workload, RecordedTransactions* result)
       : workload_(workload), lists_(workload == Workload::kListAppend), result_(*result), history_(result->history) {}
 
-  absl::Status Take(uint32_t position, std::string_view /*f*/, history::JepsenEvent* event) override {
-    const EdnValue value = std::exchange(event->value, {});
+  [[gnu::flatten]] absl::Status Take(uint32_t position, std::string_view /*f*/, history::JepsenEvent* event) override {
+    const EdnValue& value = event->value();
     const history::Tuple steps = SplitSteps(value);
     const bool has_failed = event->type == EventType::kInfo || event->type == EventType::kFail;
     // A call that did not end well may have a reason in place of its steps.
@@ -72,10 +72,11 @@ class TransactionReader : public WorkloadReader {
     }
     contents_.resize(position + 1);
     Content& content = contents_.back();
-    prefix_ = steps.key == nullptr ? "" : std::string(BytesOf(*steps.key, &bytes_)) + "/";
+    prefix_.clear();
+    if (steps.key != nullptr) prefix_.append(BytesOf(*steps.key, &bytes_)).push_back('/');
     content = {.part = steps.key == nullptr ? history::kAbsent : parts_.Intern(prefix_), .has_steps = true};
     content.accesses.begin = static_cast<uint32_t>(history_.access_count());
-    digest_ = 0;
+    digest_ = content.part;
     for (const EdnValue& written : steps.value->items) {
       const std::optional<RecordedStep> step = StepOf(written);
       if (!step.has_value()) {
@@ -127,14 +128,15 @@ class TransactionReader : public WorkloadReader {
 
   absl::Status TakeStep(const RecordedStep& step, EventType type) {
     const std::string_view name = BytesOf(*step.key, &bytes_);
-    const KeyId key =
-        prefix_.empty() ? history_.Key(name, !lists_) : history_.Key(prefix_ + std::string(name), !lists_);
-    Digest(key);
+    for (const char c : name) Digest(static_cast<uint8_t>(c));
+    const auto key = [&] {
+      return prefix_.empty() ? history_.Key(name, !lists_) : history_.Key(prefix_ + std::string(name), !lists_);
+    };
     if (step.kind == RecordedStep::Kind::kRead) {
       // Only an answer says that there was nothing.
       const bool is_blank = step.value == nullptr || (step.value->collection() && step.value->items.empty());
       const bool is_answer = type == EventType::kOk || (type == EventType::kInfo && !is_blank);
-      return is_answer ? TakeRead(key, step.value) : absl::OkStatus();
+      return is_answer ? TakeRead(key(), step.value) : absl::OkStatus();
     }
     if (step.kind != (lists_ ? RecordedStep::Kind::kAppend : RecordedStep::Kind::kWrite)) {
       return absl::InvalidArgumentError(absl::StrCat("model ", std::string(WorkloadName(workload_)),
@@ -142,9 +144,10 @@ class TransactionReader : public WorkloadReader {
                                                      lists_ ? ":append" : ":w", " and :r"));
     }
     if (step.value == nullptr) return absl::InvalidArgumentError("nothing can't be written");
-    const ElementId element = history_.Element(key, BytesOf(*step.value, &bytes_));
+    const KeyId written = key();
+    const ElementId element = history_.Element(written, BytesOf(*step.value, &bytes_));
     Digest(element);
-    history_.Write(key, element);
+    history_.Write(written, element);
     return absl::OkStatus();
   }
 

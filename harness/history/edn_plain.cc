@@ -1,0 +1,113 @@
+#include "harness/history/edn_plain.h"
+
+#include <array>
+#include <string>
+#include <vector>
+
+namespace holdfast::history {
+namespace {
+
+using Type = EdnValue::Type;
+
+constexpr size_t kUsualItems = 3;  // of a step of a transaction
+
+// What a byte can be a part of.
+constexpr uint8_t kDigit = 1, kOfWord = 2, kOfString = 4, kGap = 8, kBracket = 16;
+
+constexpr std::array<uint8_t, 256> kUses = [] {
+  std::array<uint8_t, 256> uses = {};
+  for (size_t c = ' '; c < uses.size(); ++c) uses[c] = kOfWord | kOfString;
+  for (size_t c = '0'; c <= '9'; ++c) uses[c] |= kDigit;
+  for (const char c : std::string_view("()[]{}")) uses[static_cast<uint8_t>(c)] = kBracket | kOfString;
+  uses[' '] = uses[','] = kGap | kOfString;
+  uses[';'] = kOfString;
+  uses['"'] = uses['\\'] = 0;
+  return uses;
+}();
+
+bool Is(char c, uint8_t use) { return (kUses[static_cast<uint8_t>(c)] & use) != 0; }
+
+// The functions below take the place at which to read, and return the place behind what they read, or nullptr. The zero
+// byte behind the text is a part of nothing, so none of them passes it.
+const char* Skip(const char* at, uint8_t use) {
+  while (Is(*at, use)) ++at;
+  return at;
+}
+
+// Most texts are so short that a call of assign would take longer.
+const char* Copy(const char* at, uint8_t use, std::string* text) {
+  const char* const end = Skip(at, use);
+  const auto size = static_cast<size_t>(end - at);
+  if (size < text->size()) text->erase(size);
+  const char* const middle = at + text->size();
+  for (char* to = text->data(); at != middle;) *to++ = *at++;
+  while (at != end) text->push_back(*at++);
+  return end;
+}
+
+const char* PlainScalar(const char* at, bool is_json, EdnValue* value) {
+  value->items.clear();
+  std::string& text = value->text;
+  if (Is(*at, kDigit)) {
+    if (at[0] == '0' && Is(at[1], kDigit)) return nullptr;
+    value->type = Type::kNumber;
+    at = Copy(at, kDigit, &text);
+  } else if (*at == ':') {
+    if (at[1] == ':' || !Is(at[1], kOfWord)) return nullptr;
+    value->type = Type::kKeyword;
+    at = Copy(at + 1, kOfWord, &text);
+  } else if (*at == '"') {
+    value->type = Type::kString;
+    at = Copy(at + 1, kOfString, &text);
+    return *at == '"' ? at + 1 : nullptr;
+  } else {
+    const std::string_view word(at, Skip(at, kOfWord));
+    const bool is_nil = is_json ? word == "null" : word == "nil";
+    if (!is_nil && word != "true" && word != "false") return nullptr;
+    value->type = is_nil ? Type::kNil : Type::kSymbol;
+    Copy(at, is_nil ? 0 : kOfWord, &text);
+    at += word.size();
+  }
+  return Is(*at, kGap | kBracket) ? at : nullptr;
+}
+
+struct PlainLine {
+  const char* begin;
+  int64_t line;
+  int64_t column;  // of `begin`
+  bool is_json;
+};
+
+// The compiler would otherwise call the methods of strings and vectors, for each byte and item.
+[[gnu::flatten]] const char* PlainCollection(const char* at, const PlainLine& line, int depth, EdnValue* value) {
+  const char close = *at == '[' ? ']' : *at == '{' ? '}' : *at == '(' ? ')' : '\0';
+  if (close == '\0' || depth >= kEdnDepthMax) return nullptr;
+  const bool is_map = close == '}', has_colons = is_map && line.is_json;
+  value->type = is_map ? Type::kMap : Type::kList;
+  value->text.clear();
+  std::vector<EdnValue>& items = value->items;
+  if (items.capacity() == 0) items.reserve(kUsualItems);
+  const size_t old_count = items.size();
+  size_t count = 0;
+  for (++at; *(at = Skip(at, kGap)) != close; ++count) {
+    EdnValue& item = count < old_count ? items[count] : items.emplace_back();
+    item.line = line.line;
+    item.column = line.column + (at - line.begin);
+    at = Is(*at, kBracket) ? PlainCollection(at, line, depth + 1, &item) : PlainScalar(at, line.is_json, &item);
+    if (at == nullptr || (has_colons && count % 2 == 0 && *at++ != ':')) return nullptr;
+  }
+  if (is_map && count % 2 != 0) return nullptr;
+  while (count < items.size()) items.pop_back();
+  return at + 1;
+}
+
+}  // namespace
+
+size_t ReadPlainCollection(std::string_view text, Syntax syntax, int64_t line, int64_t column, int depth,
+                           EdnValue* value) {
+  const char* const end =
+      PlainCollection(text.data(), {text.data(), line, column, syntax == Syntax::kJson}, depth, value);
+  return end == nullptr ? 0 : static_cast<size_t>(end - text.data());
+}
+
+}  // namespace holdfast::history
