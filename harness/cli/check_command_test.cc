@@ -159,10 +159,12 @@ TEST_F(CheckCommandTest, RegistersMayHoldValuesFromBeforeTheRecording) {
   const std::string skew = TransactionAt(1, 3, "[:r :x 10] [:w :y 21]") + TransactionAt(2, 4, "[:r :y 20] [:w :x 11]");
   ExpectCheck(skew, "", 1, "G2-item");
   ExpectCheck(skew, "--level=snapshot-isolation", 0, "a value that nobody wrote");
-  ExpectCheck(skew, "--initial=nil", 0, "somebody outside");
+  ExpectCheck(skew, "--initial=nil", 1, "which nobody wrote");
+  ExpectCheck(TransactionAt(1, 2, "[:r :x 50] [:r :x 60]"), "", 1, "read first 50 and then 60 from");
+  ExpectCheck(TransactionAt(1, 2, "[:r :x 50] [:r :x 60]"), "--level=read-committed", 0, "somebody outside");
   const std::string lost = TransactionAt(1, 3, "[:r :x 50] [:w :x 49]") + TransactionAt(2, 4, "[:r :x 50] [:w :x 48]");
   ExpectCheck(lost, "", 1, "lost-update");
-  ExpectCheck(lost, "--initial=nil", 1, "lost-update");
+  ExpectCheck(lost, "--initial=50", 1, "lost-update");
   // A value that appears only after a write is somebody else's, unless it is known as the start.
   const std::string late = TransactionAt(3, 4, "[:w :x 1]") + TransactionAt(5, 6, "[:r :x 0]");
   ExpectCheck(late, "", 0, "somebody outside");

@@ -63,7 +63,7 @@ void JudgeLevel(const check::RecordedWorkload& recorded, check::IsolationLevel l
   const Clock::time_point start = Clock::now();
   check::TransactionOptions options{.level = level, .stop = [&limits] { return limits.TimeIsOver(); }};
   if (recorded.workload() == check::Workload::kRwRegister) {
-    options.outside_writers = true;
+    options.outside_writers = !initial.has_value();
     options.start_values = StartValues(history, initial, checked);
   }
   const check::TransactionVerdict verdict = check::JudgeTransactions(history, options);
@@ -71,9 +71,13 @@ void JudgeLevel(const check::RecordedWorkload& recorded, check::IsolationLevel l
   const std::string level_name(check::IsolationLevelName(level));
   checked->fields["level"] = level_name;
   checked->count = history.size();
-  const bool is_unknown = verdict.stopped && verdict.passed();
+  const bool is_unknown = (verdict.stopped || verdict.is_open) && verdict.passed();
   const bool is_vacuous = transactions.committed_count == 0;
-  if (is_unknown) AddRemark(limits.Reason(check::Limit::kStopped), checked);
+  if (is_unknown) {
+    AddRemark(verdict.stopped ? limits.Reason(check::Limit::kStopped)
+                              : "no anomaly was found, but no order of the writes that explains all reads either",
+              checked);
+  }
   if (is_vacuous && history.size() > 0) AddRemark("no transaction is known to have committed anything", checked);
   if (!is_vacuous && !transactions.has_calls && level.order == check::KeptOrder::kRealTime) {
     AddRemark("only answers were recorded, so the order in real time is not checked", checked);

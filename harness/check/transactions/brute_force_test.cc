@@ -46,34 +46,24 @@ TEST_P(BruteForceTest, ListsAreJudgedExactly) {
   EXPECT_LT(right, HOLDFAST_RANDOM_HISTORIES);
 }
 
-TEST_P(BruteForceTest, NoRightHistoryIsCondemned) {
-  int wrong = 0, found = 0;
+TEST_P(BruteForceTest, RegistersAndListsThatNobodyReadsAtTheEndAreJudgedExactly) {
   for (int i = 0; i < HOLDFAST_RANDOM_HISTORIES; ++i) {
-    const SmallHistory history = MakeSmallHistory(random_, i % 4 != 0, i % 2 == 0);
-    const bool explained = HasExplanation(history, level_), passes = Passes(history);
-    ASSERT_TRUE(passes || !explained) << "history " << i << "\n" << Findings(history);
-    wrong += explained ? 0 : 1;
-    found += passes ? 0 : 1;
+    const SmallHistory history = MakeSmallHistory(random_, i % 4 != 0, i % 3 == 0);
+    ASSERT_EQ(Passes(history), HasExplanation(history, level_)) << "history " << i << "\n" << Findings(history);
   }
-  RecordProperty("wrong", wrong);
-  RecordProperty("found", found);
-  EXPECT_GT(found, wrong / 2) << "of " << wrong;
 }
 
-TEST_P(BruteForceTest, RegistersAreOrderedAsFarAsTheReadsProveIt) {
-  int wrong = 0, found = 0;
+TEST_P(BruteForceTest, BlindWritesAreJudgedExactly) {
+  int wrong = 0;
   for (int i = 0; i < HOLDFAST_RANDOM_HISTORIES / 4; ++i) {
     SmallHistory history = MakeStaleHistory(random_, true);
     // The weaker levels are tried with all permutations.
     if (!level_.one_moment() && history.transactions.size() > 5) history.transactions.resize(5);
-    const bool explained = HasExplanation(history, level_), passes = Passes(history);
-    ASSERT_TRUE(passes || !explained) << "history " << i << "\n" << Findings(history);
+    const bool explained = HasExplanation(history, level_);
+    ASSERT_EQ(Passes(history), explained) << "history " << i << "\n" << Findings(history);
     wrong += explained ? 0 : 1;
-    found += passes ? 0 : 1;
   }
   RecordProperty("wrong", wrong);
-  RecordProperty("found", found);
-  EXPECT_GE(found, wrong - wrong / 20) << "of " << wrong;
 }
 
 // With a loaded value in place of "nothing", a history has the same explanations.

@@ -17,6 +17,7 @@ constexpr std::string_view kAnomalyNames[kAnomalyCount] = {
     "G-single",
     "G-nonadjacent",
     "G2-item",
+    "no-version-order",
 };
 
 }  // namespace

@@ -30,8 +30,9 @@ enum class Anomaly : uint8_t {
   kSingleAntiDependency,  // G-single: one did not see what another wrote
   kNonadjacent,           // G-nonadjacent: several did, but no two in a row, as in a long fork
   kItemCycle,             // G2-item: several did, as in write skew
+  kNoVersionOrder,        // each order of some writes has a cycle, but not the same one
 };
-inline constexpr size_t kAnomalyCount = 13;
+inline constexpr size_t kAnomalyCount = 14;
 
 struct TransactionFinding {
   Anomaly anomaly = Anomaly::kUnwrittenValue;

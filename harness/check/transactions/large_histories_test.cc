@@ -46,6 +46,7 @@ class LargeHistoryTest : public ::testing::Test {
     IsolationLevel level;
     EXPECT_TRUE(IsolationLevelFromName(level_name, &level));
     const TransactionVerdict verdict = JudgeTransactions(history_, {level});
+    EXPECT_FALSE(verdict.is_open);
     return verdict.passed() ? "none" : AnomalyName(verdict.findings.front());
   }
 
@@ -66,6 +67,27 @@ TEST_F(LargeHistoryTest, WriteSkewIsFoundLongAfterItsRowsWereLoaded) {
   history_.Add({});
   EXPECT_EQ(FirstAnomaly("serializable"), "G2-item");
   EXPECT_EQ(FirstAnomaly("snapshot-isolation"), "none");
+}
+
+// Chains of reads put x = 2 after x = 1, and the last reader after both. Thousands of transactions lie between the
+// links.
+TEST_F(LargeHistoryTest, AStaleReadIsFoundAtTheEndOfALongChain) {
+  for (const bool is_stale : {false, true}) {
+    history_ = {};
+    for (int link = 0; link < 7; ++link) {
+      if (link > 0) Read("link " + std::to_string(link - 1), "1");
+      Write("link " + std::to_string(link), "1", true);
+      if (link == 0 || link == 3) Write("x", link == 0 ? "1" : "2", true);
+      if (link == 6) Read("x", is_stale ? "1" : "2");
+      history_.Add({});
+      for (int i = 0; i < 4'000; ++i) {
+        Write(std::to_string(i % 10), std::to_string(link * 4'000 + i), true);
+        history_.Add({});
+      }
+    }
+    EXPECT_EQ(FirstAnomaly("serializable"), is_stale ? "G-single" : "none");
+    EXPECT_EQ(FirstAnomaly("snapshot-isolation"), is_stale ? "G-single" : "none");
+  }
 }
 
 TEST_F(LargeHistoryTest, ACauseIsFollowedThroughManySessions) {

@@ -18,6 +18,7 @@ ObservedVersions::ObservedVersions(const TransactionHistory& history, IsolationL
   place_.assign(history.element_count(), 0);
   seen_.assign(history.access_count(), kTellsNothing);
   own_last_.assign(history.key_count(), kNone);
+  latest_read_.resize(history.key_count());
   FindWriters();
   is_start_.assign(history.element_count(), 0);
   for (const ElementId value : start_values) {
@@ -87,6 +88,7 @@ void ObservedVersions::TakeReads(TransactionId id) {
     const std::span<const ElementId> elements = history_.elements_read(access);
     if (history_.is_register(access.key)) {
       TakeRegister(id, first + i, access.key, elements);
+      if (own_last_[access.key] == kNone) CompareWithEarlierRead(id, first + i, access);
     } else {
       TakeListWithOwn(id, first + i, access.key, elements);
     }
@@ -286,6 +288,20 @@ void ObservedVersions::TakeRegister(TransactionId id, size_t access, KeyId key, 
   }
   seen_[access] = kUnordered;
   ReportIntermediate(id, element);
+}
+
+// Two values of one register in one snapshot are wrong, whoever wrote them. If the writers of both are known, a cycle
+// says more about it.
+void ObservedVersions::CompareWithEarlierRead(TransactionId id, size_t access, const Access& read) {
+  if (level_.isolation < Isolation::kReadAtomic) return;
+  const ElementId value = read.count == 0 ? kNone : history_.elements_read(read)[0];
+  const RegisterRead now{id, value, seen_[access] != kTellsNothing};
+  const RegisterRead before = std::exchange(latest_read_[read.key], now);
+  if (before.reader != id || before.value == value || (before.tells && now.tells)) return;
+  const auto text = [this](ElementId element) {
+    return element == kNone ? "nothing" : std::string(history_.Value(element));
+  };
+  Contradicts(id, read.key, "read first " + text(before.value) + " and then " + text(value) + " from");
 }
 
 // The appends of one transaction stand in a list in the order in which it made them.

@@ -69,6 +69,7 @@ class ObservedVersions {
   uint32_t Compare(TransactionId id, KeyId key, std::span<const ElementId> list);
   std::span<const ElementId> Credible(TransactionId id, KeyId key, std::span<const ElementId> list);
   void TakeRegister(TransactionId id, size_t access, KeyId key, std::span<const ElementId> value);
+  void CompareWithEarlierRead(TransactionId id, size_t access, const Access& read);
   bool Believe(TransactionId reader, ElementId element);
   void Contradicts(TransactionId id, KeyId key, std::string text);
   void ReportIntermediate(TransactionId reader, ElementId element);
@@ -105,6 +106,13 @@ class ObservedVersions {
   };
   std::vector<OwnWrite> own_;
   std::vector<uint32_t> own_last_;  // by key; kNone: none
+
+  struct RegisterRead {
+    TransactionId reader = kNone;
+    ElementId value = kNone;
+    bool tells = false;  // which version it saw
+  };
+  std::vector<RegisterRead> latest_read_;  // by key
 };
 
 }  // namespace holdfast::check

@@ -48,6 +48,14 @@ bool IsKnown(const FindingList& findings, std::vector<TransactionId> transaction
   });
 }
 
+void FindCycles(const TransactionHistory& history, const DependencyGraph& graph, FindingList* findings) {
+  for (const Cycle& cycle : ShortestCycles(graph, NodesWithoutPlace(graph), kCyclesMax)) {
+    TransactionFinding finding = FindingOfCycle(history, graph, cycle);
+    if (IsKnown(*findings, finding.transactions)) continue;
+    if (findings->Wants(cycle.anomaly)) findings->Add(std::move(finding));
+  }
+}
+
 }  // namespace
 
 TransactionVerdict JudgeTransactions(const TransactionHistory& history, const TransactionOptions& options) {
@@ -56,17 +64,22 @@ TransactionVerdict JudgeTransactions(const TransactionHistory& history, const Tr
   const auto stop = [&] { return stopped = stopped || (options.stop && options.stop()); };
   const ObservedVersions versions(history, options.level, options.outside_writers, options.start_values, &findings);
   if (options.level.order == KeptOrder::kRealTime) FindFutureReads(history, versions, &findings);
+  RegisterOrdering ordering;
   if (!stop()) {
     DependencyGraph graph(history, versions, options.level, stop);
-    if (options.level.one_moment() && options.orders_registers) OrderRegisterVersions(history, versions, stop, &graph);
-    const std::vector<uint32_t> nodes = stop() ? std::vector<uint32_t>() : NodesWithoutPlace(graph);
-    for (const Cycle& cycle : ShortestCycles(graph, nodes, kCyclesMax)) {
-      TransactionFinding finding = FindingOfCycle(history, graph, cycle);
-      if (IsKnown(findings, finding.transactions)) continue;
-      if (findings.Wants(cycle.anomaly)) findings.Add(std::move(finding));
+    if (options.level.one_moment() && options.orders_registers) {
+      ordering =
+          OrderRegisterVersions(history, versions, findings.count() > 0 ? 0 : options.search_steps, stop, &graph);
     }
+    if (ordering.finding && findings.Wants(ordering.finding->anomaly)) findings.Add(*ordering.finding);
+    if (!ordering.is_ordered && !stop()) FindCycles(history, graph, &findings);
   }
-  return {findings.kept(), findings.count(), versions.ambiguous_count(), versions.outside_reads().size(), stopped};
+  return {.findings = findings.kept(),
+          .finding_count = findings.count(),
+          .ambiguous_count = versions.ambiguous_count(),
+          .outside_count = versions.outside_reads().size(),
+          .stopped = stopped,
+          .is_open = ordering.is_open && findings.count() == 0};
 }
 
 }  // namespace holdfast::check

@@ -1,14 +1,14 @@
 // Does a history of transactions keep the isolation that its database promises?
 //
-// Exact for lists, as long as each key is read once at the end: a history passes exactly if some order of the
-// transactions explains every read. For registers the order of versions is known only as far as the reads prove it;
-// then the judge may miss something, but it never condemns a history that some order explains.
+// A history passes exactly if some order of the transactions explains every read, unless the verdict says that it is
+// open or stopped, or counts values that tell nothing.
 //
 // Time and memory grow linearly with the history. At the causal level, time also grows with how stale the reads are.
 #ifndef HOLDFAST_HARNESS_CHECK_TRANSACTIONS_TRANSACTION_JUDGE_H_
 #define HOLDFAST_HARNESS_CHECK_TRANSACTIONS_TRANSACTION_JUDGE_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <vector>
 
@@ -28,6 +28,8 @@ struct TransactionOptions {
   bool orders_registers = true;
   // Asked between the steps of the judge, which ends once it returns true; may be empty.
   std::function<bool()> stop = {};
+  // How long an order of the registers' versions is searched, beyond some passes over the history: a few seconds.
+  uint64_t search_steps = uint64_t{1} << 29;
 };
 
 struct TransactionVerdict {
@@ -37,6 +39,7 @@ struct TransactionVerdict {
   size_t ambiguous_count = 0;  // values that tell nothing, since several transactions wrote them to one key
   size_t outside_count = 0;    // reads of values from outside
   bool stopped = false;        // before everything was looked at
+  bool is_open = false;        // The search found neither an order of the versions, nor that there is none.
 
   bool passed() const { return finding_count == 0; }
 };
