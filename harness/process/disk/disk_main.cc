@@ -24,6 +24,7 @@
 // The first line of output says whether the directory is mounted. What was removed but may come back lies in
 // DIRECTORY.removed, which vanishes at the end.
 
+#include <stdio_ext.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -32,6 +33,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cwchar>
 #include <exception>
 #include <filesystem>
 #include <functional>
@@ -146,6 +148,9 @@ int main(int argc, char** argv) {
   }
   // Ctrl-C reaches it too, but servers still use the directory then.
   for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) std::signal(signal, SIG_IGN);
+  // libfuse cancels its threads at an unmount, also in the middle of a message. That must not leave a lock behind.
+  std::fwide(stderr, -1);
+  __fsetlocking(stderr, FSETLOCKING_BYCALLER);
   // If the parent is killed, the input ends, and there is time to unmount.
   prctl(PR_SET_PDEATHSIG, 0);
   umask(0);  // The kernel has applied the caller's.
