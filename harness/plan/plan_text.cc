@@ -105,7 +105,9 @@ absl::StatusOr<LineIndex> ParseText(std::string_view text, std::string_view file
   TextFormat::Parser parser;
   parser.RecordErrorsTo(&error);
   parser.WriteLocationsTo(&tree);
-  google::protobuf::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
+  // For protobuf, a comment does not end at a CR.
+  const std::string lines_with_lf = absl::StrReplaceAll({text.data(), text.size()}, {{"\r\n", "\n"}, {"\r", "\n"}});
+  google::protobuf::io::ArrayInputStream input(lines_with_lf.data(), static_cast<int>(lines_with_lf.size()));
   if (!parser.Parse(&input, message)) {
     return absl::InvalidArgumentError(error.text().empty() ? absl::StrCat(name, ": not in the text format of protobuf")
                                                            : error.text());

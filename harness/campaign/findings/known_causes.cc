@@ -1,36 +1,16 @@
 #include "harness/campaign/findings/known_causes.h"
 
-#include <google/protobuf/io/tokenizer.h>
-#include <google/protobuf/text_format.h>
-
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/civil_time.h"
 #include "harness/campaign/findings/shipped_defects.h"
 #include "harness/campaign/text_file.h"
 #include "harness/history/utf8.h"
+#include "harness/plan/plan_text.h"
 
 namespace holdfast::campaign {
 namespace {
-
-using google::protobuf::TextFormat;
-
-// Keeps the first error: those after it mostly follow from it.
-class FirstListError : public google::protobuf::io::ErrorCollector {
- public:
-  explicit FirstListError(const std::string& file) : file_(file) {}
-  void AddError(int line, int column, const std::string& message) override {
-    if (!text_.empty()) return;
-    text_ = absl::StrCat(file_, ":", line + 1, ":", column + 1, ": ", absl::StrReplaceAll(message, {{"\n", " "}}));
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  const std::string& file_;
-  std::string text_;
-};
 
 // The entry of a shipped defect needs no reason and no link of its own.
 void CompleteShipped(KnownCause* known) {
@@ -55,14 +35,9 @@ std::string WrongWith(const KnownCause& known) {
 }  // namespace
 
 absl::StatusOr<KnownCauses> KnownCauses::Parse(const std::string& text, const std::string& file) {
-  FirstListError error(file);
-  TextFormat::ParseInfoTree tree;
-  TextFormat::Parser parser;
-  parser.RecordErrorsTo(&error);
-  parser.WriteLocationsTo(&tree);
   KnownCauseList list;
-  if (!parser.ParseFromString(text, &list)) return absl::InvalidArgumentError(error.text());
-  const auto* field = KnownCauseList::descriptor()->FindFieldByNumber(KnownCauseList::kKnownFieldNumber);
+  const absl::StatusOr<plan::LineIndex> lines = plan::ParseText(text, file, &list);
+  if (!lines.ok()) return lines.status();
   std::set<std::string> causes;
   for (int i = 0; i < list.known_size(); ++i) {
     // These go into files that must be UTF-8.
@@ -76,7 +51,7 @@ absl::StatusOr<KnownCauses> KnownCauses::Parse(const std::string& text, const st
       wrong = absl::StrCat(list.known(i).cause(), ": is named twice");
     }
     if (wrong.empty()) continue;
-    return absl::InvalidArgumentError(absl::StrCat(file, ":", tree.GetLocation(field, i).line + 1, ": ", wrong));
+    return absl::InvalidArgumentError(absl::StrCat(lines->Field(absl::StrCat("known[", i, "]")), ": ", wrong));
   }
   return KnownCauses(std::move(list));
 }

@@ -5,6 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/str_replace.h"
+
 namespace holdfast::campaign {
 namespace {
 
@@ -25,15 +27,24 @@ TEST(KnownCausesTest, AnEntryCountsUntilItsLastDay) {
   EXPECT_EQ(known->Find({"other"}), nullptr);
 }
 
+TEST(KnownCausesTest, EveryKindOfLineEndIsRead) {
+  for (const char* end : {"\r\n", "\r"}) {
+    const std::string text = "\xEF\xBB\xBF# accepted for now\n" + Entry("a", "2027-01-31");
+    const auto known = KnownCauses::Parse(absl::StrReplaceAll(text, {{"\n", end}}), "known");
+    ASSERT_TRUE(known.ok()) << known.status();
+    EXPECT_NE(known->Find({"a"}), nullptr);
+  }
+}
+
 TEST(KnownCausesTest, WhatIsWrongIsNamedWithItsLine) {
   const auto error = [](const std::string& text) {
     return std::string(KnownCauses::Parse(text, "known").status().message());
   };
   EXPECT_THAT(error("known {\n cause: 3 }"), HasSubstr("known:2:"));
-  EXPECT_THAT(error("\nknown { cause: \"a\" }"), HasSubstr("known:2: a: `reason` is missing"));
+  EXPECT_THAT(error("\nknown { cause: \"a\" }"), HasSubstr("known:2:1: a: `reason` is missing"));
   EXPECT_THAT(error(Entry("a", "next week")), HasSubstr("not a day such as 2027-01-31"));
   EXPECT_THAT(error(Entry("a", "2027-02-30")), HasSubstr("not a day"));
-  EXPECT_THAT(error(Entry("a", "2027-01-31") + Entry("a", "2027-01-31")), HasSubstr("known:7: a: is named twice"));
+  EXPECT_THAT(error(Entry("a", "2027-01-31") + Entry("a", "2027-01-31")), HasSubstr("known:7:1: a: is named twice"));
 }
 
 }  // namespace
