@@ -7,13 +7,16 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/kept_evidence.h"
 #include "harness/driver/reproducer/defect_script.h"
+#include "harness/driver/reproducer/defect_script_helpers.h"
 #include "harness/driver/reproducer/reduce_story.h"
 #include "harness/driver/reproducer/report_draft.h"
 #include "harness/driver/reproducer/script_runs.h"
@@ -66,6 +69,11 @@ uint64_t ThingsCompared(const std::string& output) {
   return things;
 }
 
+std::string BackupOf(const check::Violation* violation) {
+  const check::Fact* const backup = violation == nullptr ? nullptr : check::FindFact(violation->facts, "backup");
+  return backup == nullptr ? "" : backup->Text();
+}
+
 class Proof {
  public:
   // The system runs no servers. It reserves the ports of the scripts, which their servers can bind all the same.
@@ -102,7 +110,7 @@ class Proof {
                                                  shows);
     if (!found) return NotShown("the commands of the run were sent again by one client, and did not show the defect");
     SetDeadline(defect_.reduce_ms);
-    wanted_.story = ReduceStory(*found, shows);
+    wanted_.story = ReduceStory(*found, shows, [this](const Story& story) { return Failing(story); });
     return Prove(kRunsOfRecord, /*is_cut_short=*/IsOver());
   }
 
@@ -197,6 +205,18 @@ class Proof {
     return std::nullopt;
   }
 
+  std::set<size_t> Failing(const Story& story) {
+    std::set<size_t> failing;
+    wanted_.story = story;
+    if (IsOver()) return failing;
+    const std::string script = absl::StrReplaceAll(Written().text, {{kScriptSend, kScriptSendEach}});
+    const std::string output = Run({script}, /*is_control=*/false).front().output;
+    re2::StringPiece rest(output);
+    for (size_t position = 0; RE2::FindAndConsume(&rest, R"(command (\d+) fails)", &position);)
+      failing.insert(position);
+    return failing;
+  }
+
   // Chooses one of the last scenes as the one that matters, and returns the output of its control. Of those that pass,
   // the one that leaves most to compare says most.
   std::optional<std::string> ChooseControl() {
@@ -238,10 +258,13 @@ class Proof {
       }
     }
     if (!broken_.ok()) return broken_;
-    // The run that has found the script counts only if no other one shows the defect.
-    if (shown.shown == 0) shown.runs += ++shown.shown;
+    // The run that has found the script was chosen for its result, so it does not count.
+    if (shown.shown == 0) {
+      return NotShown(absl::StrCat("a script showed the defect once, and then in none of ", shown.runs, " runs"));
+    }
     if (wanted_.matters) shown.needed_command = wanted_.story.scenes[*wanted_.matters].act.command().name();
     shown.report = ReportDraft({.versions = VersionsOf(system_->description()),
+                                .backup = BackupOf(defect_.violation),
                                 .headline = defect_.headline,
                                 .steps = script.steps,
                                 .output = std::move(output),

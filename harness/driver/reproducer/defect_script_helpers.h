@@ -101,6 +101,17 @@ inline constexpr char kScriptSend[] =
     R"sh(# Passes commands to a client, and ignores their errors. The control leaves out the one after a star.
 send() { sed -e "${control:+/^\*/d}" -e 's/^..//' | "$@" >>"$dir/clients.log" 2>&1; })sh";
 
+// Holdfast runs a script with this in place of kScriptSend to learn which of its commands fail. They are counted from
+// 0.
+inline constexpr char kScriptSendEach[] = R"sh(sent=0
+send() {
+  while IFS= read -r line; do
+    reply=$("$@" 2>&1 <<<"${line:2}") && ! grep -qiE '^(\S+: ?)*\(?(err|error|wrongtype)' <<<"$reply" ||
+      echo "command $sent fails"
+    sent=$((sent + 1))
+  done
+})sh";
+
 inline constexpr char kScriptCompare[] =
     R"sh(# compare FILE NODE SENTENCE: "<" stands before the lines of the file that the node lacks, and ">" before its others.
 compare() {

@@ -81,17 +81,21 @@ std::vector<std::string> SmallerTexts(const std::string& text) {
 
 class Reduction {
  public:
-  Reduction(Story story, const FirstThatShows& shows) : story_(std::move(story)), shows_(shows) {}
+  Reduction(Story story, const FirstThatShows& shows, const FailingCommands& failing)
+      : story_(std::move(story)), shows_(shows), failing_(failing) {}
 
   Story Reduce() {
+    First({Without([](const Scene& scene) { return scene.act.command().refused(); })});
     ReduceSpaces();
-    Each({[](Story* story) { story->nodes = 1; },
-          Without([](const Scene& scene) { return scene.act.command().refused(); }),
-          Without([](const Scene& scene) { return scene.act.has_crash(); }),
+    Each({[](Story* story) { story->nodes = 1; }, Without([](const Scene& scene) { return scene.act.has_crash(); }),
           Without([](const Scene& scene) { return scene.act.has_maintain(); })});
     First({OnlyLastBackup});
     ReduceKinds();
-    for (size_t length = story_.scenes.size() / 2; length > 1; length /= 2) ReduceRuns(length);
+    ReduceFailing();
+    for (size_t length = story_.scenes.size() / 2; length > 1; length /= 2) {
+      ReduceRuns(length);
+      ReduceFailing();
+    }
     for (size_t before = 0; before != story_.scenes.size();) {
       before = story_.scenes.size();
       ReduceRuns(1);
@@ -123,6 +127,21 @@ class Reduction {
   // Makes each of the changes after which the defect still shows.
   void Each(const std::vector<Change>& changes) {
     for (std::optional<size_t> made = First(changes); made;) made = First(changes, *made + 1);
+  }
+
+  // Asks only for a story that has changed, and that is short enough to send each of its commands alone.
+  void ReduceFailing() {
+    constexpr size_t kScenesMax = 200;
+    const size_t size = story_.scenes.size();
+    if (!failing_ || size > kScenesMax || std::exchange(size_when_asked_, size) == size) return;
+    const std::set<size_t> failing = failing_(story_);
+    const auto without_failing = [&failing](Story* story) {
+      size_t position = 0;
+      for (Scene& scene : std::exchange(story->scenes, {})) {
+        if (!scene.is_command() || !failing.contains(position++)) story->scenes.push_back(std::move(scene));
+      }
+    };
+    if (!failing.empty() && First({without_failing})) size_when_asked_ = story_.scenes.size();
   }
 
   void ReduceSpaces() {
@@ -233,6 +252,8 @@ class Reduction {
 
   Story story_;
   const FirstThatShows& shows_;
+  const FailingCommands& failing_;
+  size_t size_when_asked_ = 0;
 };
 
 }  // namespace
@@ -264,6 +285,8 @@ std::optional<Story> FindStory(const Beginning& beginning, const FirstThatShows&
   return found ? std::optional(std::move(candidates[*found])) : std::nullopt;
 }
 
-Story ReduceStory(Story story, const FirstThatShows& shows) { return Reduction(std::move(story), shows).Reduce(); }
+Story ReduceStory(Story story, const FirstThatShows& shows, const FailingCommands& failing) {
+  return Reduction(std::move(story), shows, failing).Reduce();
+}
 
 }  // namespace holdfast::driver

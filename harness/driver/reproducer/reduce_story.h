@@ -1,8 +1,9 @@
 // Makes a story as short as it can be while its script still shows the defect.
 //
-// Each try starts servers, so the reductions that remove most come first: all spaces but one, nodes, refused commands,
-// crashes, steps of an operator, earlier backups, and whole kinds of commands. Then come runs of scenes that get
-// shorter down to single ones (delta debugging), the hold of backups, settings, and sizes.
+// Each try starts servers, so the reductions that remove most come first: commands that fail, all spaces but one,
+// nodes, crashes, steps of an operator, earlier backups, and whole kinds of commands. Then come runs of scenes that get
+// shorter down to single ones (delta debugging), the hold of backups, settings, and sizes. Commands fail anew when
+// those that they need are gone, so failing ones are removed again and again.
 //
 // A function of the story and of the answers of `shows`.
 
@@ -32,8 +33,11 @@ struct Beginning {
 // Returns the simplest story of the record that shows the defect, if any does.
 std::optional<Story> FindStory(const Beginning& beginning, const FirstThatShows& shows);
 
-// REQUIRES: the story shows the defect.
-Story ReduceStory(Story story, const FirstThatShows& shows);
+// Returns which commands fail in the script of the story, by their positions among its commands.
+using FailingCommands = std::function<std::set<size_t>(const Story& story)>;
+
+// `failing` may be empty. REQUIRES: the story shows the defect.
+Story ReduceStory(Story story, const FirstThatShows& shows, const FailingCommands& failing = nullptr);
 
 }  // namespace holdfast::driver
 

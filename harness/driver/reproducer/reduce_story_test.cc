@@ -129,6 +129,30 @@ TEST(ReduceStoryTest, ADefectThatNeedsAnEarlierRestoreKeepsIt) {
   EXPECT_EQ(TextOf(ReduceStory(found.value_or(Story()), shows).scenes), "a B1 R1 R1");
 }
 
+TEST(ReduceStoryTest, CommandsThatFailGoAtOnce) {
+  size_t tries = 0;
+  // The time is over once the first command is gone.
+  bool is_over = false;
+  const FirstThatShows shows = ShowsIf(
+      [&is_over](const Story& story) {
+        const bool is_shorter = !HasInOrder(story, {"a", "u", "b", "v", "c", "w"});
+        return HasInOrder(story, {"a", "b", "c", "B1", "R1"}) && (!is_shorter || !std::exchange(is_over, true));
+      },
+      &tries);
+  const Story story = ReduceStory({.scenes = ScenesOf(RecordOf("a u b v c w [1 1] R1"))}, shows, [](const Story&) {
+    return std::set<size_t>{1, 3, 5};
+  });
+  EXPECT_EQ(TextOf(story.scenes), "a b c B1 R1");
+}
+
+TEST(ScriptVerdictTest, ATableThatCantBeReadMustFailWithTheSameError) {
+  const check::Violation violation("namespaces.contradiction",
+                                   {{"complaint", "the table \"s1.t2\" is listed, but can't be read: error 1017"}});
+  EXPECT_TRUE(ShowsViolation("> ERROR 1017 (HY000) at line 4: Can't find file: './s1/t2.MYI'\n", violation));
+  EXPECT_FALSE(ShowsViolation("> s1.t2\tcheck\twarning\t1 client is using or hasn't closed the table\n", violation));
+  EXPECT_FALSE(ShowsViolation("< `s1`.`t2`\t1017\n> ERROR 1146 (42S02): Table 's1.t2' doesn't exist\n", violation));
+}
+
 TEST(ScriptVerdictTest, ADifferenceCountsOnlyIfItIsAboutTheSameThing) {
   const check::Violation violation("namespaces.restore-differs", {}, {}, {{"column", "\"s1.t4.b\"", "x", "y"}});
   EXPECT_TRUE(ShowsViolation("< postgres column: s1.t4.b|text\nDEFECT: It differs.\n", violation));

@@ -38,6 +38,8 @@ std::string ReportDraft(const ReportFacts& facts) {
   constexpr size_t kOutputLinesMax = 20;
   std::string text = absl::StrCat("# Draft of a bug report\n\n", CodeBlock(facts.headline, 1), "\n## Versions\n\n",
                                   CodeBlock(facts.versions + "\n" + Platform(), 2));
+  if (!facts.backup.empty())
+    absl::StrAppend(&text, "\nThe backup in which it was first seen:\n\n", CodeBlock(facts.backup, 1));
   absl::StrAppend(&text,
                   "\n## Steps\n\nThe attached `defect.sh` starts its own servers, and defines the functions of these "
                   "steps. It showed the defect in ",

@@ -11,7 +11,8 @@
 namespace holdfast::driver {
 
 struct ReportFacts {
-  std::string versions;
+  std::string versions;  // of the system and its tools
+  std::string backup;    // with which tool the finding's backup was made, and how; may be empty
   std::string headline;
   std::string steps;                   // as in WrittenScript
   std::string output;                  // of a run that showed the defect

@@ -31,6 +31,16 @@ bool IsErrorOf(const std::set<std::string>& known, std::set<std::string> words) 
   return words.size() >= kErrorWordsMin && static_cast<size_t>(found) * 10 >= words.size() * 9;
 }
 
+// A table that can't be read must fail with the same error, and a warning of a check is no damage.
+bool HasSymptom(const std::string& line, const check::Violation& violation) {
+  if (RE2::PartialMatch(line, R"((?i)\tcheck\t(warning|note|info|status)\t)")) return false;
+  const check::Fact* const complaint = check::FindFact(violation.facts, "complaint");
+  std::string number;
+  const bool names_error = complaint != nullptr && RE2::PartialMatch(complaint->Text(), R"(\berror (\d+))", &number);
+  if (names_error) return RE2::PartialMatch(line, R"((?i)\berror )" + number + R"(\b)");
+  return std::ranges::includes(WordsIn(line), NameOf(violation));
+}
+
 }  // namespace
 
 bool IsAboutContent(const check::Violation& violation) {
@@ -44,12 +54,11 @@ std::string KindOf(const check::Violation& violation) {
 }
 
 bool ShowsViolation(const std::string& output, const check::Violation& violation) {
-  const std::set<std::string> name = NameOf(violation);
   const std::set<std::string> known = WordsIn(violation);
   const std::vector<std::string> lines = absl::StrSplit(output, '\n');
   return std::ranges::any_of(lines, [&](const std::string& line) {
     const bool differs = line.starts_with("< ") || line.starts_with("> ");
-    if (IsAboutContent(violation)) return differs && std::ranges::includes(WordsIn(line), name);
+    if (IsAboutContent(violation)) return differs && HasSymptom(line, violation);
     return !line.starts_with("DEFECT") && IsErrorOf(known, WordsIn(line));
   });
 }

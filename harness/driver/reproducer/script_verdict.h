@@ -1,8 +1,8 @@
 // Tells whether a script shows the violation of a finding, and not another defect or a mistake of its own.
 //
 // A script that shows a defect prints the lines that differ, after "<" or ">", or the error of a tool or a server. It
-// shows the violation if a line that differs names the thing that the violation names, or if the violation has nearly
-// all words of an error. Pure functions.
+// shows the violation if a line that differs has the number of the violation's error, or else names its thing. A
+// violation that is not about content must have nearly all words of an error. Pure functions.
 
 #ifndef HARNESS_DRIVER_REPRODUCER_SCRIPT_VERDICT_H_
 #define HARNESS_DRIVER_REPRODUCER_SCRIPT_VERDICT_H_

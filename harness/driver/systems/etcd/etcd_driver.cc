@@ -195,6 +195,13 @@ void EtcdDriver::Describe(Answer* answer) const {
     description->add_missing_packages("etcd-server");
   }
   if (!FindProgram("etcdctl").ok()) description->add_missing_packages("etcd-client");
+  const absl::StatusOr<Finished> of_tool =
+      RunProgram({.binary = "etcdctl", .arguments = {"version"}, .log_file = ""}, "", kPatienceMs);
+  if (const std::string word = of_tool.ok() ? WordAfter(of_tool->output, "etcdctl version: ") : ""; !word.empty()) {
+    Description::Tool* const tool = description->add_tools();
+    tool->set_name("etcdctl");
+    tool->set_version(word);
+  }
   description->add_ports(kClientPort);
   description->add_ports(kPeerPort);
   for (const uint32_t size : {1, 3, 5}) description->add_cluster_sizes(size);

@@ -68,8 +68,12 @@ class MariadbDriver(Driver):
         if not product.is_mysql:
             needs["backup"] = pb.Description.Needs(tuning={"backup": "incremental"})
         full = "clone" if product.is_mysql else "full"
+        texts = {tool: tools.version_text(tool) for tool in [product.dump[0]] + ["mariadb-backup"] * (not product.is_mysql)}
         return pb.Description(
             name=product.name, version=tools.version_in(version.partition(" Ver ")[2]),
+            # Older dump tools print the number of their own format first.
+            tools=[pb.Description.Tool(tool, tools.version_in(text.split(" Distrib ")[-1].removeprefix(tool)))
+                   for tool, text in texts.items() if text],
             missing_packages=[package for package, found in installed.items() if not found],
             missing_from_debian=MYSQL_SOURCE if product.is_mysql and not version else None,
             ports=["sql"], usual_ports={"sql": 3306}, cluster_sizes=[1, 1, 3], tuning=offered(tuning),

@@ -98,6 +98,8 @@ class PostgresDriver(Driver):
     def describe(self, call: pb.Describe, deadline: float) -> pb.Description:
         return pb.Description(
             name="postgres", version=VERSION, ports=["sql"], cluster_sizes=[1, 3],
+            # They come from the folder of the server's programs.
+            tools=[pb.Description.Tool(tool, VERSION) for tool in ("pg_basebackup", "pg_dump") if PROGRAMS],
             missing_packages=([] if PROGRAMS else ["postgresql"]) + ([] if HAS_CLIENT else ["python3-psycopg2"]),
             operations=["get", "put", "delete", "range", "delete_range"], transactions=True, conditions=True,
             objects_max=1, value_bytes_max=1 << 20, moves_leader=True, maintenance=["flush", "compact"],
