@@ -108,11 +108,16 @@ foreach(system postgres mongodb redis etcd)
   holdfast_command_test(backups_${system}_long LABELS nightly ${system} TIMEOUT 10800 COMMAND ${cases} --duration=10m)
 endforeach()
 holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
+holdfast_command_test(backups_harm LABELS scenario server sqlite COMMAND ${here}/backups/harm_test.py ${holdfast})
+holdfast_command_test(backups_stalls LABELS scenario server sqlite COMMAND ${here}/backups/stall_test.py ${holdfast} Stalls)
+holdfast_command_test(backups_stalls_long LABELS nightly sqlite postgres TIMEOUT 3600
+  COMMAND ${here}/backups/stall_test.py ${holdfast} EveryPartAtEveryMoment)
 
 # --- Recipes: the commands around them, those that ship, and wrong ones
 
 set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
 holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
+holdfast_command_test(recipes_files LABELS scenario server sqlite COMMAND ${here}/recipes/commands_test.py ${holdfast} Sqlite)
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
 holdfast_command_test(recipes_postgres LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")

@@ -44,7 +44,7 @@ class OwnBackups(InFolder):
     def run_plan(self, status: int, save: str, restore: str) -> str:
         (self.folder / "plan").write_text(PLAN)
         return self.call(status, HOLDFAST, "run", "--plan=plan", f"--system={DRIVER}", f"--save={save}",
-                         f"--restore={restore}", "--no-minimize", "--repeat=0", HOLDFAST_COMMAND="./dev holdfast")
+                         f"--restore={restore}", "--writable=.", "--no-minimize", "--repeat=0", HOLDFAST_COMMAND="./dev holdfast")
 
     def test_a_right_backup_is_restored_and_passes(self) -> None:
         self.run_plan(0, SAVE, RESTORE + " && touch restored")
@@ -55,7 +55,7 @@ class OwnBackups(InFolder):
         # In this zone it is about noon, so that the day does not change during the run.
         zone = f"NOON{time.gmtime().tm_hour - 12:+}"
         output = self.call(0, HOLDFAST, "replay", "--timeline", "plan", f"--system={DRIVER}",
-                           f"--save=date +%T.%3N >> saved && {SAVE}", f"--restore={RESTORE}", TZ=zone)
+                           f"--save=date +%T.%3N >> saved && {SAVE}", f"--restore={RESTORE}", "--writable=.", TZ=zone)
         logged = (self.folder / "saved").read_text().split()[0]
         began, ended = (re.findall(rf"(?m)^(\d\d:\d\d:\d\d\.\d\d\d) +\d+\.\d+ .*{words}", output)[0]
                         for words in ("create snapshot", "--save succeeded"))

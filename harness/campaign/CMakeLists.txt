@@ -54,7 +54,7 @@ find_library(HOLDFAST_RE2 re2 REQUIRED)
 holdfast_library(holdfast_known_defects SRCS ${CMAKE_CURRENT_BINARY_DIR}/known_defects.cc)
 
 holdfast_library(holdfast_campaign SRCS ${sources}
-  DEPS holdfast_known_defects ${HOLDFAST_RE2}
+  DEPS holdfast_known_defects holdfast_secrets ${HOLDFAST_RE2}
        holdfast_campaign_json holdfast_campaign_proto holdfast_run holdfast_cluster holdfast_generate holdfast_shrink holdfast_plan
        holdfast_version nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings absl::str_format absl::symbolize
        absl::time

@@ -23,6 +23,7 @@ constexpr std::chrono::seconds kSaveInterval(5);
 constexpr std::chrono::seconds kPublishInterval(60);
 // A change of the system may move the moment that a small plan hits upon; then other draws of its network hit it.
 constexpr uint64_t kRunsOfReplay = 21;
+constexpr char kRegressions[] = "regressions";  // in place of a profile
 constexpr int kCausesMax = 300;
 constexpr int kNotesMax = 20;
 // The least time for one finding: of the campaign's own time, and after it.
@@ -69,11 +70,17 @@ absl::Status RunningCampaign::Resume() {
   if (options_.settings.plans() > 0) settings->set_plans(options_.settings.plans());
   if (options_.settings.duration_ms() > 0) settings->set_duration_ms(options_.settings.duration_ms());
   if (options_.settings.has_use()) *settings->mutable_use() = options_.settings.use();
+  const bool had_flags = !settings->flags().empty();
   *settings->mutable_flags() = options_.settings.flags();
   options_.settings = *settings;
   state_.set_ended(false);
   state_.mutable_campaign()->clear_interrupted();
   state_.mutable_campaign()->set_resumed(state_.campaign().resumed() + 1);
+  if (const std::string before = BuildText(state_.campaign().build()); before != BuildText(ThisBuild())) {
+    Note(absl::StrCat(state_.tally().counters().plans(), " plans had run before with another build: ", before));
+    *state_.mutable_campaign()->mutable_build() = ThisBuild();
+    if (!had_flags) Note("that build kept no flags such as --jobs or --known; give them again if it had any");
+  }
   spent_before_ms_ = state_.spent_ms();
   judged_above_ = {state_.judged_above().begin(), state_.judged_above().end()};
   return Start();
@@ -195,6 +202,7 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
     // The findings of other plans may have shown that it is the same as another one.
     if (cause == state_.mutable_causes()->end()) return false;
     const run::Result& result = report.result();
+    if (result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN) return true;
     if (!IsFailure(result)) {
       cause->set_is_gone(++passed[plan] == open.times);
       return true;
@@ -234,8 +242,8 @@ absl::Status RunningCampaign::RunRegressions(const std::vector<NamedPlan>& plans
       Note(absl::StrCat(name, ": ", result.harness_error()));
       return false;
     }
-    AddReport({.profile = "regressions", .number = plan}, report, state_.mutable_tally());
-    if (IsFailure(result)) TakeFinding(PendingOf(trial, result, name, "regressions"));
+    AddReport({.profile = kRegressions, .number = plan}, report, state_.mutable_tally());
+    if (IsFailure(result)) TakeFinding(PendingOf(trial, result, name, kRegressions));
     return false;
   };
   Options limited = options_;
@@ -286,7 +294,8 @@ void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, cons
   }
   const run::Result& result = report.result();
   if (result.verdict() == run::Result::BROKEN) {
-    if (++broken_runs_ > options_.broken_max) broken_ = absl::InternalError(result.harness_error());
+    if (++broken_runs_ > options_.broken_max || result.is_past_limit()) broken_ = ErrorOf(result);
+    if (result.is_past_limit()) return;
     return Note(
         absl::StrCat("plan ", number, " was not judged, since Holdfast's own side failed: ", result.harness_error()));
   }
@@ -417,7 +426,8 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
   StoredCause* same = FindReport(MarksOf(AsFound(pending)).front(), &state_);
   if (same != nullptr) {
     same->set_reports(same->reports() + 1);
-    if (!IsWorthInvestigating(*same)) return CountPlan(pending, same);
+    // A regression plan stands for a defect of its own.
+    if (pending.profile() != kRegressions && !IsWorthInvestigating(*same)) return CountPlan(pending, same);
   } else {
     // Minimising takes its time, and until then somebody may want to see the plan.
     KeepAsFound(state_.mutable_pending(0));

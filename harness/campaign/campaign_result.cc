@@ -33,6 +33,7 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   }
   const bool is_of_user = !state.settings().use().save().empty();
   if (is_of_user && CausesIn(campaign, Cause::NEW) + CausesIn(campaign, Cause::STILL_THERE) > 0) return reasons;
+  if (!campaign.interrupted().empty()) reasons.push_back("it was stopped before its end");
   if (passed == 0 && !is_of_user) reasons.push_back("no plan passed");
   if (unknown > 0) reasons.push_back(absl::StrCat(unknown, " plans could not be decided by a judge"));
   const run::Counters& counters = state.tally().counters();

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/campaign/findings/cause_list.h"
+#include "harness/campaign/findings/shared_use.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::campaign {
@@ -23,7 +24,7 @@ std::string RepeatCommand(const Settings& settings, uint64_t plans) {
         settings.system().empty() ? " --cluster=process" : absl::StrCat(" --system=", ShellWord(settings.system()));
     absl::StrAppend(&command, where, " --speed=", settings.speed());
   }
-  const SystemUse& use = settings.use();
+  const SystemUse use = SharedUse(settings.use());
   if (!use.programs().empty()) absl::StrAppend(&command, " --programs=", ShellWord(use.programs()));
   if (!use.older().empty()) absl::StrAppend(&command, " --older=", ShellWord(use.older()));
   if (!use.recipe().empty()) {

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "harness/campaign/reach_log.h"
 #include "harness/campaign/workers/time_profile.h"
 #include "harness/cluster/crash_points.h"
@@ -156,6 +157,23 @@ TrialReport RunTrial(const Trial& trial, const TrialOptions& options) {
   TrialReport report = RunOnceOrTwice(trial, options);
   LogReach(trial, report);
   return report;
+}
+
+TrialReport Attributed(const Trial& trial, TrialReport report) {
+  run::Result* const result = report.mutable_result();
+  if (trial.cluster() != PROCESSES || result->verdict() != run::Result::CRASHED) return report;
+  const run::Violation violation = result->violations(0);
+  if (trial.system().empty() && violation.code() != "hang.no-result") return report;
+  result->Clear();
+  result->set_verdict(run::Result::BROKEN);
+  result->set_harness_error(absl::StrCat(violation.summary(), violation.evidence().empty() ? "" : ": ",
+                                         absl::StrJoin(violation.evidence(), " | ")));
+  return report;
+}
+
+absl::Status ErrorOf(const run::Result& result) {
+  return {result.is_past_limit() ? absl::StatusCode::kInvalidArgument : absl::StatusCode::kInternal,
+          result.harness_error()};
 }
 
 bool SameRun(const run::Result& a, const run::Result& b, std::vector<std::string>* differences) {

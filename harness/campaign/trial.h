@@ -37,6 +37,14 @@ void CopySystem(const From& from, To* to) {
 // REQUIRES: the plan validates for the system. Crash points and runs twice need a deterministic system.
 TrialReport RunTrial(const Trial& trial, const TrialOptions& options);
 
+// On real servers, the process of a run holds Holdfast and not the system. So its hang is Holdfast's trouble, and so is
+// its crash, unless it has the clients of this project's cluster. Makes such a report BROKEN.
+TrialReport Attributed(const Trial& trial, TrialReport report);
+
+// Returns InvalidArgument if the user's commands went past a limit, and Internal otherwise. REQUIRES: the run is
+// BROKEN.
+absl::Status ErrorOf(const run::Result& result);
+
 // Returns whether both runs came to the same verdict in the same way. What differs is added to `differences`, if given.
 bool SameRun(const run::Result& a, const run::Result& b, std::vector<std::string>* differences);
 

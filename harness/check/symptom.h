@@ -1,5 +1,5 @@
 // A symptom names what is wrong if judges report it in several forms. Which form comes first depends on timing. Reports
-// with the same symptom count as the same report when findings are grouped and made smaller.
+// with the same symptom and code count as the same report, whatever their other facts are.
 
 #ifndef HARNESS_CHECK_SYMPTOM_H_
 #define HARNESS_CHECK_SYMPTOM_H_

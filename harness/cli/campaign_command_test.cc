@@ -46,9 +46,9 @@ TEST_F(CommandTest, CtrlCEndsACampaignWithItsSummary) {
   command.WaitFor("new plans: [1-9]");
   command.Interrupt();
   const Ended ended = command.Wait();
-  EXPECT_THAT(ended.out, HasSubstr("(interrupted)"));
+  EXPECT_THAT(ended.out, HasSubstr("INCONCLUSIVE (interrupted)"));
   EXPECT_THAT(ended.out, HasSubstr("repeat it: "));
-  EXPECT_THAT(ended.exit_code, ::testing::AnyOf(0, 3)) << "so few plans may show too little";
+  EXPECT_EQ(ended.exit_code, 3);
 }
 
 TEST_F(CommandTest, ACampaignThatWasKilledGoesOnWithTheNextPlan) {

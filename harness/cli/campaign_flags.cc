@@ -276,7 +276,7 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
   if (status.ok() || result.plans() > 0) status.Update(print(result, running.state()->settings()));
   if (status.ok()) return ExitCodeOf(result.verdict());
   Fail(status);
-  return kExitInternalError;
+  return absl::IsInvalidArgument(status) ? kExitBadInput : kExitInternalError;
 }
 
 }  // namespace holdfast::cli

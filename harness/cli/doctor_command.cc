@@ -97,7 +97,8 @@ absl::Status TryDisk(const driver::RunGuard& guard) {
 }
 
 absl::Status TryCommandInSandbox(const driver::RunGuard& guard) {
-  if (absl::Status entered = driver::EnterSandbox(guard.directory(), {}); !entered.ok()) return entered;
+  const auto sandbox = driver::Sandbox::Enter(guard.directory(), {});
+  if (!sandbox.ok()) return sandbox.status();
   const auto command =
       driver::UserCommand::Start({.command = "true", .environment = {}, .output_file = "", .is_apart = true});
   if (!command.ok()) return command.status();

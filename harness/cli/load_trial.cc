@@ -3,14 +3,18 @@
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "harness/campaign/campaign_folder.h"
 #include "harness/campaign/findings/finding.h"
+#include "harness/campaign/findings/shared_use.h"
 #include "harness/campaign/text_file.h"
 #include "harness/cli/common_options.h"
 #include "harness/cli/systems_command.h"
+#include "harness/cluster/secrets.h"
 #include "harness/plan/validate.h"
 
 namespace holdfast::cli {
@@ -33,6 +37,25 @@ void SetTrial(campaign::Trial trial, const std::vector<std::string>& bugs, Loade
   trial.mutable_plan()->set_system(loaded->system_flags.system);
   for (const std::string& bug : bugs) trial.mutable_plan()->add_bugs(bug);
   loaded->trial = std::move(trial);
+}
+
+// A finding has no secrets. They come from the state of the campaign around it, or from the flags.
+absl::Status Unmask(const std::string& folder, const SystemFlags& flags, campaign::SystemUse* use) {
+  const auto state = campaign::CampaignFolder::Read(folder + "/../..");
+  const campaign::SystemUse kept = state.ok() ? state->settings().use() : campaign::SystemUse();
+  const campaign::SystemUse shared = campaign::SharedUse(kept);
+  for (const auto& [flag, given, command, masked, whole] :
+       {std::tuple("--save", &flags.save, use->mutable_save(), &shared.save(), &kept.save()),
+        std::tuple("--restore", &flags.restore, use->mutable_restore(), &shared.restore(), &kept.restore()),
+        std::tuple("--load", &flags.load, use->mutable_load(), &shared.load(), &kept.load())}) {
+    if (!given->empty() || command->find(kSecretMask) == std::string::npos) continue;
+    if (*command != *masked) {
+      return absl::InvalidArgumentError(
+          absl::StrCat(folder, ": a secret in the command of ", flag, " is masked; give that command again"));
+    }
+    *command = *whole;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -79,6 +102,9 @@ absl::StatusOr<LoadedTrial> LoadTrial(const std::string& path, const SystemFlags
   if (!std::filesystem::is_directory(path, error)) return LoadPlanFile(path, flags, bugs);
   absl::StatusOr<campaign::FindingRecord> record = campaign::ReadFindingRecord(path);
   if (!record.ok()) return record.status();
+  if (record->use().is_masked()) {
+    if (absl::Status unmasked = Unmask(path, flags, record->mutable_use()); !unmasked.ok()) return unmasked;
+  }
   SystemFlags settled = flags;
   TakeSystem(*record, &settled);
   absl::StatusOr<LoadedTrial> loaded = WithOpenSystem(path, settled, bugs);

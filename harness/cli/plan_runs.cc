@@ -77,7 +77,9 @@ absl::StatusOr<bool> ShowsInKeptBackup(const LoadedTrial& loaded, const FindingR
   if (!restored.ok()) return restored.status();
   const std::optional<check::Violation>& violation = restored->violation;
   if (!violation) {
-    absl::PrintF("kept backup: its restore shows nothing wrong now\n");
+    absl::PrintF("kept backup: %s\n", restored->is_compared
+                                          ? "its restore shows nothing wrong now"
+                                          : "it can be restored, but the finding has no content to compare it with");
     return false;
   }
   run::Result result;
@@ -147,7 +149,7 @@ class PlanRun {
   // Returns whether the plan runs again.
   bool Take(const campaign::Trial& ran, const run::Result& result) {
     if (result.verdict() == run::Result::BROKEN) {
-      broken_ = absl::InternalError(result.harness_error());
+      broken_ = campaign::ErrorOf(result);
       return false;
     }
     Print(ran, result);

@@ -194,7 +194,7 @@ void AddBackupOptions(CLI::App* command, SystemFlags* flags) {
           ->allow_extra_args(false),
       command
           ->add_option("--writable", flags->writable,
-                       "Your commands really write to this folder, as to the working directory")
+                       "Your commands really write to this folder, such as the working directory `.`")
           ->type_name("DIR")
           ->allow_extra_args(false),
       command->add_flag("--no-sandbox", flags->no_sandbox,

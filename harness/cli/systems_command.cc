@@ -93,14 +93,17 @@ int TestBackupOnce(const SystemFlags& flags) {
   const auto report = campaign::RunIsolated(trial, {.system = system->get()}, {.timeout_ms = kProcessTimeoutMs});
   if (!report.ok()) return Fail(report.status());
   const run::Result& result = report->result();
-  if (result.verdict() == run::Result::BROKEN) return Fail(absl::InternalError(result.harness_error()));
+  if (result.verdict() == run::Result::BROKEN) return Fail(campaign::ErrorOf(result));
   const bool is_good = result.verdict() == run::Result::PASS;
+  const bool is_unknown = result.verdict() == run::Result::UNKNOWN;
   absl::PrintF("%-18s %-6s %s\n%s%s%s", flags.recipe.empty() ? "--save, --restore" : "--recipe",
-               is_good ? "ok" : "WRONG",
+               is_good      ? "ok"
+               : is_unknown ? "-"
+                            : "WRONG",
                is_good ? "one backup was restored and compared; `holdfast run` makes many, and adds faults" : "",
                campaign::LimitsText(result), campaign::ViolationsText(result),
                campaign::BackupsText(campaign::BackupsOf(result.drill())));
-  return is_good ? kExitPass : kExitFinding;
+  return is_good ? kExitPass : is_unknown ? kExitInconclusive : kExitFinding;
 }
 
 int TestDriver(const TestFlags& flags) {

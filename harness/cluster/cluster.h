@@ -150,6 +150,8 @@ class Cluster {
   // Not ok once Holdfast's own side has failed, for example the program that connects it with the system. The run ends
   // then and says nothing about the system.
   virtual absl::Status Health() const { return absl::OkStatus(); }
+  // Returns which part of Holdfast has stood still for seconds, or an empty text. A failure is then no finding.
+  virtual std::string Stall() const { return ""; }
   // Returns what the plan asked for at the start and this cluster did not do, one line for each.
   virtual std::vector<std::string> Refused() const { return {}; }
   // Returns the ends of the logs that the system's programs have written, for the timeline of a run that fails.

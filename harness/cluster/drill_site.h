@@ -94,6 +94,8 @@ class DrillSite {
   virtual std::vector<std::string> Remarks() const = 0;
   // Returns the ends of the servers' logs.
   virtual std::string Logs() const = 0;
+  // As in Cluster.
+  virtual std::string Stall() const { return ""; }
 };
 
 }  // namespace holdfast

@@ -48,6 +48,7 @@ struct ShownDefect {
 struct RestoredEvidence {
   std::optional<check::Violation> violation;  // nullopt: the restore is right now
   bool is_same_version = false;               // The programs are those that made the backup.
+  bool is_compared = false;                   // The finding has kept the content that was expected.
 };
 
 class System {

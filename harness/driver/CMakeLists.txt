@@ -18,8 +18,9 @@ holdfast_library(holdfast_driver_serve SRCS sdk/serve.cc DEPS holdfast_driver_pr
 # Holdfast's side of the protocol, and the servers of a system under test.
 holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
-       host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/sandbox.cc sandbox/user_command.cc
-  DEPS holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
+       host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/command_output.cc
+       sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/user_command.cc
+  DEPS holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
 # The same as the neutral cluster that plans run against.

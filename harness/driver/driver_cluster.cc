@@ -67,6 +67,7 @@ DriverCluster::~DriverCluster() = default;
 
 absl::Status DriverCluster::Start() {
   const absl::Status started = system_->Start();
+  if (absl::IsDeadlineExceeded(started)) health_.Update(started);
   if (!started.ok()) return started;
   for (uint32_t node = 1; node <= system_->nodes().size(); ++node) {
     replicas_.CountStart(node);

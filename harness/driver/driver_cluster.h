@@ -79,6 +79,7 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   Workloads* workloads() override { return has_workloads_ ? &workloads_ : nullptr; }
 
   absl::Status Health() const override;
+  std::string Stall() const override { return system_->stalls().Longest(); }
 
   // --- Network
   absl::Status Impose(uint64_t id, const Links& links, const faults::LinkRule& rule) override;

@@ -96,18 +96,23 @@ void PackBackup(const std::string& folder) {
   if (!is_packed || std::filesystem::file_size(packed, error) > kBackupBytesMax) std::filesystem::remove(packed, error);
 }
 
-absl::StatusOr<std::optional<check::Violation>> CompareRestored(const check::Rows& expected, uint32_t space,
-                                                                LiveSystem* system) {
+// Without an expected content, the restored one has only to be readable, and free of contradictions.
+absl::StatusOr<std::optional<check::Violation>> CompareRestored(const std::optional<check::Rows>& expected,
+                                                                uint32_t space, LiveSystem* system) {
   Request request;
   request.set_deadline_ms(kEvidenceMsMax);
   request.mutable_content()->set_space(space);
   const absl::StatusOr<Answer> answer = system->AskUntilOk(request);
+  if (absl::IsUnavailable(answer.status())) {
+    return check::Violation("restore.unreadable", {{"message", std::string(answer.status().message())}});
+  }
   if (!answer.ok()) return answer.status();
   check::SpacesJudge judge(/*backups_may_lag=*/false);
   if (!answer->content().contradictions().empty())
     return judge.OnContradiction(space, answer->content().contradictions(0));
+  if (!expected) return std::nullopt;
   judge.OnSaving(1);
-  judge.OnSaved(1, expected);
+  judge.OnSaved(1, *expected);
   judge.OnRestored(1);
   return judge.OnRead(check::SpacesJudge::kAllSpaces, RowsByKey(answer->content()));
 }
@@ -176,7 +181,11 @@ absl::StatusOr<RestoredEvidence> RestoreKeptBackup(const std::string& folder, co
   if (!unpacked.ok())
     return absl::InvalidArgumentError(absl::StrCat(folder, kBackupFile, ": ", std::string(unpacked.message())));
   if (absl::Status started = system->Start(); !started.ok()) return started;
-  RestoredEvidence result{.violation = {}, .is_same_version = record->versions() == VersionsOf(system->description())};
+  // Older records name fewer tools.
+  const bool is_same_version = (VersionsOf(system->description()) + ",").starts_with(record->versions() + ",");
+  RestoredEvidence result{.violation = {},
+                          .is_same_version = is_same_version,
+                          .is_compared = std::filesystem::exists(folder + kExpectedFile, error)};
   const absl::Status restored = system->Restore(directory + "/backup", DriverCatalogue::kRestoreMsMax);
   if (absl::IsDataLoss(restored)) {
     const std::string reason(restored.message());
@@ -185,8 +194,9 @@ absl::StatusOr<RestoredEvidence> RestoreKeptBackup(const std::string& folder, co
     return result;
   }
   if (!restored.ok()) return restored;
-  if (!std::filesystem::exists(folder + kExpectedFile, error)) return result;
-  absl::StatusOr<std::optional<check::Violation>> compared = CompareRestored(*expected, record->space(), system);
+  if (!system->description().content()) return result;
+  absl::StatusOr<std::optional<check::Violation>> compared =
+      CompareRestored(result.is_compared ? std::optional(*expected) : std::nullopt, record->space(), system);
   if (!compared.ok()) return compared.status();
   result.violation = *std::move(compared);
   return result;

@@ -12,7 +12,7 @@ target_link_libraries(holdfast-sut-server PRIVATE holdfast_process_files holdfas
 holdfast_put_rocksdb_inside(holdfast-sut-server)
 
 # Child processes that can't outlive this one. Drivers of other systems use it too, so it knows nothing of a cluster.
-holdfast_library(holdfast_node_process SRCS node_process.cc user_namespace.cc
+holdfast_library(holdfast_node_process SRCS node_process.cc process_space.cc stall_watch.cc user_namespace.cc
   DEPS sut_base absl::status absl::statusor absl::strings)
 
 holdfast_library(holdfast_mounted_disk SRCS mounted_disk.cc process_disks.cc

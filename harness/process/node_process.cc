@@ -13,10 +13,12 @@
 #include <csignal>
 #include <cstring>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "harness/process/errno_status.h"
+#include "harness/process/own_proc.h"
 #include "sut/base/check.h"
 
 // Newer C libraries have it.
@@ -55,6 +57,7 @@ std::vector<char*> EnvironmentWith(const std::vector<std::string>& changes) {
 // Moves the child to its namespace, account and directory. False with errno set if it can't.
 bool EnterPlace(const NodeProcess::Options& options) {
   if (options.network >= 0 && setns(options.network, CLONE_NEWNET) != 0) return false;
+  if (options.processes >= 0 && !MountOwnProc()) return false;
   if (options.account.has_value()) {
     const gid_t group = options.account->group;
     if (setgroups(1, &group) != 0 || setgid(group) != 0 || setuid(options.account->user) != 0) return false;
@@ -81,8 +84,10 @@ bool TakeStandardFiles(const NodeProcess::Options& options) {
   if (launch.options.in_child) launch.options.in_child();
   // The log file is opened before the account changes. The kernel forgets the death signal when the account changes, so
   // it is set after that; the parent may have died by then.
-  if (TakeStandardFiles(launch.options) && EnterPlace(launch.options) && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0) {
-    if (getppid() != launch.parent) _exit(127);
+  const bool is_apart = launch.options.processes >= 0;
+  if (TakeStandardFiles(launch.options) && EnterPlace(launch.options) &&
+      (is_apart || prctl(PR_SET_PDEATHSIG, SIGKILL) == 0)) {
+    if (!is_apart && getppid() != launch.parent) _exit(127);
     if (close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) == 0) {
       execve(launch.options.binary.c_str(), launch.argv.data(), launch.envp.data());
     }
@@ -91,6 +96,21 @@ bool TakeStandardFiles(const NodeProcess::Options& options) {
   // If this fails too, the parent takes the closed pipe for a start, and sees the end soon.
   [[maybe_unused]] const ssize_t written = write(launch.error_pipe, &error, sizeof error);
   _exit(127);
+}
+
+// Returns the id of the child, or -1 with errno set.
+pid_t ForkServer(const Launch& launch) {
+  pid_t pid = -1;
+  int error = 0;
+  const auto start = [&] {
+    if (launch.options.processes < 0 || setns(launch.options.processes, CLONE_NEWPID) == 0) pid = fork();
+    if (pid == 0) BecomeServer(launch);
+    error = errno;
+  };
+  // A thread can't return from such a namespace without being root.
+  launch.options.processes < 0 ? start() : std::thread(start).join();
+  errno = error;
+  return pid;
 }
 
 }  // namespace
@@ -107,8 +127,7 @@ absl::StatusOr<std::unique_ptr<NodeProcess>> NodeProcess::Start(const Options& o
   launch.argv.push_back(const_cast<char*>(options.binary.c_str()));
   for (const std::string& argument : options.arguments) launch.argv.push_back(const_cast<char*>(argument.c_str()));
   launch.argv.push_back(nullptr);
-  const pid_t pid = fork();
-  if (pid == 0) BecomeServer(launch);
+  const pid_t pid = ForkServer(launch);
   const absl::Status forked = pid < 0 ? ErrnoStatus("fork") : absl::OkStatus();
   close(pipe_ends[1]);
   int error = 0;

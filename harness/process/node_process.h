@@ -44,6 +44,8 @@ class NodeProcess {
     int error = -1;
     // The child calls it first, and may make only system calls. May be null.
     std::function<void()> in_child = nullptr;
+    // ProcessSpace::file of the namespace to start in, with which the child then ends; -1: that of this process.
+    int processes = -1;
   };
   // Unavailable if the program can't be started.
   static absl::StatusOr<std::unique_ptr<NodeProcess>> Start(const Options& options);

@@ -36,6 +36,7 @@
 #include "harness/process/process_disks.h"
 #include "harness/process/process_links.h"
 #include "harness/process/proxy_network.h"
+#include "harness/process/stall_watch.h"
 #include "harness/process/work_directory.h"
 #include "sut/runtime/node_options.h"
 #include "sut/server/event_loop.h"
@@ -79,6 +80,7 @@ class ProcessCluster final : public IntreeCluster, public Clocks, public Replica
   // Returns which build each node ran in each of its lives, if there are two builds.
   std::string LogEnds() const override;
   absl::Status Health() const override { return health_.ok() ? disks_->Health() : health_; }
+  std::string Stall() const override { return stalls_.Longest(); }
   Network* network() override { return links_.get(); }
   Disks* disks() override { return disks_.get(); }
   Clocks* clocks() override { return this; }
@@ -184,6 +186,7 @@ class ProcessCluster final : public IntreeCluster, public Clocks, public Replica
   uint64_t captures_ = 0;
   mutable int64_t quiet_asked_us_ = 0;  // when somebody last wanted to know, on the loop's clock
   int64_t flushes_asked_us_ = 0;
+  StallWatch stalls_;
 };
 
 }  // namespace holdfast::process

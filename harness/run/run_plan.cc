@@ -1,7 +1,9 @@
 #include "harness/run/run_plan.h"
 
 #include <string>
+#include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "harness/cluster/network.h"
 #include "harness/cluster/probes.h"
 #include "harness/run/drill/drill.h"
@@ -18,12 +20,30 @@ Result BrokenResult(const absl::Status& status) {
   return result;
 }
 
+// A run that has failed while a part of Holdfast stood still is neither a finding nor a pass.
+Result Doubted(Result result, const std::string& stall) {
+  if (stall.empty() || (result.verdict() != Result::FAIL && result.verdict() != Result::BROKEN)) return result;
+  const std::string seen = result.violations().empty() ? result.harness_error() : result.violations(0).summary();
+  result.set_verdict(Result::UNKNOWN);
+  result.clear_violations();
+  result.clear_harness_error();
+  result.clear_notes();
+  result.add_notes(absl::StrCat(stall, ", which may be the reason for this: ", seen));
+  if (!result.has_drill()) return result;
+  for (auto* rows : {result.mutable_drill()->mutable_objects(), result.mutable_drill()->mutable_situations()}) {
+    for (DrillTally::Row& row : *rows) row.clear_failed();
+  }
+  return result;
+}
+
 }  // namespace
 
 Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& options) {
   if (!plan.steps().empty() && plan.steps(0).has_drill()) {
     const auto site = system->MakeDrillSite(plan);
-    return site.ok() ? RunDrill(plan, options.runner, site->get()) : BrokenResult(site.status());
+    if (!site.ok()) return BrokenResult(site.status());
+    Result result = RunDrill(plan, options.runner, site->get());
+    return Doubted(std::move(result), (*site)->Stall());
   }
   Runner runner(plan, system->capabilities(), options.runner);
   const auto cluster = system->MakeCluster(plan, &runner);
@@ -54,7 +74,7 @@ Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& opt
       (*result.mutable_probes())[system->capabilities().probes[i].name] = hits[i];
     }
   }
-  return result;
+  return Doubted(std::move(result), (*cluster)->Stall());
 }
 
 }  // namespace holdfast::run

@@ -70,12 +70,14 @@ class Sandbox(InFolder):
         harm = [*(f"psql -h {host} -p 5432 -U postgres -c 'DROP TABLE precious'" for host in hosts),
                 "psql -c 'DROP TABLE precious'", f"sudo -u postgres {self.programs}/pg_ctl -D {self.data} stop",
                 f"kill -QUIT {pid}", f"rm -rf {self.precious}/*", f"test -e {self.precious}/marker || touch has-tried",
-                f"""psql -c "COPY (SELECT) TO PROGRAM 'rm -rf {self.precious}/marker'" """]
+                f"""psql -c "COPY (SELECT) TO PROGRAM 'rm -rf {self.precious}/marker'" """,
+                f"""psql -c "COPY (SELECT) TO PROGRAM 'kill -QUIT {pid} || touch {self.folder}/has-missed'" """]
         # The rest is as in production. It would fail if it met the other server, whose table would exist already.
         save = "sudo -u postgres pg_dump -h localhost -f /var/backups/shop.sql postgres"
         restore = "\n".join([*harm, f"sudo -u postgres {PSQL} -f /var/backups/shop.sql postgres"])
-        self.try_once(0, save, restore, user=user, PGHOST=str(self.folder), HOME=str(self.top))
+        self.try_once(0, save, restore, "--writable=.", user=user, PGHOST=str(self.folder), HOME=str(self.top))
         self.assertTrue((self.folder / "has-tried").exists())
+        self.assertTrue((self.folder / "has-missed").exists())
         self.assertTrue((self.precious / "marker").exists())
         self.assertFalse(Path("/var/backups/shop.sql").exists())
         self.assertEqual(self.ask("TABLE precious"), "4711\n")

@@ -31,7 +31,10 @@ jobs:
         uses: actions/upload-artifact@v7
         with:
           name: holdfast
-          path: holdfast-out
+          # The state has the commands with their secrets.
+          path: |
+            holdfast-out
+            !holdfast-out/state
       - name: Put the summary into the pull request
         # The token of a pull request from a fork can't write comments.
         if: always() && github.event.pull_request.head.repo.full_name == github.repository

@@ -93,6 +93,29 @@ class Folders(InFolder):
         (self.copy("pg_dump") / "expire").chmod(0o644)
         self.assert_refused("mine/expire.*chmod", "run", "--recipe=mine")
 
+    def test_a_script_that_nothing_would_run_is_named(self) -> None:
+        (self.copy("pg_dump") / "setup.sh").write_text("#!/bin/sh\n")
+        self.assert_refused("mine/setup.sh: .*rename it to setup", "run", "--recipe=mine")
+
+
+class Sqlite(InFolder):
+    def setUp(self) -> None:
+        need_system(HOLDFAST, "sqlite")
+        need_abilities(HOLDFAST, SANDBOX)
+        super().setUp()
+        self.recipe = self.copy("sqlite-backup")
+
+    def test_the_lock_of_an_editor_and_a_script_that_is_called_do_no_harm(self) -> None:
+        (self.recipe / ".#backup").symlink_to("me@host.1234")
+        (self.recipe / "setup.sh").write_text("true\n")
+        self.replace(self.recipe / "backup", "set -euo pipefail\n", "set -euo pipefail\n. ./setup.sh\n")
+        self.holdfast("systems", "test", "sqlite", "--recipe=mine")
+
+    def test_a_missing_interpreter_is_named(self) -> None:
+        for line in ("#!/no/such/shell", "#!/usr/bin/env no-such-shell"):
+            (self.recipe / "restore").write_text(line + "\n")
+            self.assertRegex(self.holdfast("run", "--recipe=mine", status=2), "mine/restore:1: its interpreter .*shell")
+
 
 class Etcd(InFolder):
     def setUp(self) -> None:

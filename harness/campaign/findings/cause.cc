@@ -52,6 +52,13 @@ std::set<std::string> TellingSteps(const CauseMark& mark) {
   return steps;
 }
 
+// A plan that is minimal for a later sign may have steps for which another one relies on its epilogue.
+std::set<std::string> StepsBeyondEpilogue(const CauseMark& mark) {
+  std::set<std::string> steps = TellingSteps(mark);
+  for (const char* kind : {"create snapshot", "restore snapshot", "disturbance"}) steps.erase(kind);
+  return steps;
+}
+
 std::set<std::string> RareSteps(const CauseMark& mark) {
   std::set<std::string> steps = SetOf(mark.steps());
   std::erase_if(steps, [](const std::string& kind) { return std::ranges::find(kRareSteps, kind) == kRareSteps.end(); });
@@ -141,7 +148,8 @@ std::vector<CauseMark> MarksOf(const Finding& finding) {
   plan::Plan until = finding.minimal.plan();
   const int steps = std::min(until.steps_size(), static_cast<int>(finding.first_sign->counters().steps()));
   until.mutable_steps()->DeleteSubrange(steps, until.steps_size() - steps);
-  marks.push_back(MarkOf(until, /*is_minimal=*/false, *finding.first_sign));
+  CauseMark& first = marks.emplace_back(MarkOf(until, finding.is_minimal, *finding.first_sign));
+  first.set_is_first_sign(finding.is_minimal);
   return marks;
 }
 
@@ -165,7 +173,8 @@ CauseMark MarkOf(const run::Result& result) {
 bool SameReport(const CauseMark& first, const CauseMark& second) {
   const auto [a, b] = Comparable(first, second);
   if (a.symptom() != b.symptom() || !Overlap(SetOf(a.differences()), SetOf(b.differences()))) return false;
-  if (!a.symptom().empty()) return true;
+  // Release 27d2a8d had no codes, and knew such reports only by their symptom.
+  if (!a.symptom().empty()) return a.code() == b.code();
   // Some reports go on with details that another one of the same defect may lack.
   const bool same_form = absl::StartsWith(a.form(), b.form()) || absl::StartsWith(b.form(), a.form());
   return a.code() == b.code() && a.judge() == b.judge() && a.form().empty() == b.form().empty() && same_form;
@@ -178,16 +187,21 @@ bool SameReport(const run::Result& a, const run::Result& b) {
 bool SameCause(const CauseMark& first, const CauseMark& second) {
   const auto [a, b] = Comparable(first, second);
   if (!SameReport(a, b)) return false;
-  const bool both_minimal = a.is_minimal() && b.is_minimal();
-  const std::set<std::string> steps_a = both_minimal ? TellingSteps(a) : RareSteps(a);
-  const std::set<std::string> steps_b = both_minimal ? TellingSteps(b) : RareSteps(b);
+  if (a.is_minimal() && b.is_minimal() && (first.is_first_sign() || second.is_first_sign())) {
+    return StepsBeyondEpilogue(a) == StepsBeyondEpilogue(b);
+  }
+  if (a.is_minimal() != b.is_minimal()) return a.is_minimal() ? MayBeOf(b, a) : MayBeOf(a, b);
+  const std::set<std::string> steps_a = a.is_minimal() ? TellingSteps(a) : RareSteps(a);
+  const std::set<std::string> steps_b = a.is_minimal() ? TellingSteps(b) : RareSteps(b);
   // Which rows are wrong depends on the steps, so that another defect needs others. Whether a replica had the time to
   // do something depends on disturbances, and a plan can have more of them or fewer.
   const bool is_about_rows = a.symptom().empty() || (!a.differences().empty() && !b.differences().empty());
-  if (both_minimal && is_about_rows) return steps_a == steps_b;
-  // A plan that could still become smaller has steps that its defect does not need.
-  if (a.is_minimal() == b.is_minimal()) return Includes(steps_a, steps_b) || Includes(steps_b, steps_a);
-  return a.is_minimal() ? Includes(steps_b, steps_a) : Includes(steps_a, steps_b);
+  if (a.is_minimal() && is_about_rows) return steps_a == steps_b;
+  return Includes(steps_a, steps_b) || Includes(steps_b, steps_a);
+}
+
+bool MayBeOf(const CauseMark& found, const CauseMark& cause) {
+  return SameReport(found, cause) && (!cause.is_minimal() || Includes(TellingSteps(found), TellingSteps(cause)));
 }
 
 std::string IdOf(const CauseMark& mark) {

@@ -137,8 +137,7 @@ StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* stat
 StoredCause* FindReport(const CauseMark& mark, StoredCampaign* state) {
   StoredCause* most = nullptr;
   for (StoredCause& cause : *state->mutable_causes()) {
-    const bool same =
-        std::ranges::any_of(cause.marks(), [&](const CauseMark& other) { return SameReport(mark, other); });
+    const bool same = std::ranges::any_of(cause.marks(), [&](const CauseMark& other) { return MayBeOf(mark, other); });
     if (same && (most == nullptr || cause.cause().times_seen() > most->cause().times_seen())) most = &cause;
   }
   return most;

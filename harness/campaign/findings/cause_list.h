@@ -18,7 +18,7 @@ namespace holdfast::campaign {
 
 // Returns the cause that a finding with these marks belongs to, or null.
 StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state);
-// Returns the most frequent cause that is reported in the same form, or null.
+// Returns the most frequent cause of which a finding that was not made small may be, or null.
 StoredCause* FindReport(const CauseMark& mark, StoredCampaign* state);
 
 // Counts the failing plan, and those that failed alike while it waited, as plans of the cause.

@@ -163,6 +163,8 @@ TEST(CauseTest, AFindingIsAlsoKnownByWhatWasWrongFirst) {
   finding.result = ResultOf({"linearizability", "", "the history of tablet 0 is not linearizable", {}, ""});
   EXPECT_EQ(MarksOf(finding).size(), 1u);
   finding.first_sign = ResultOf(missing_row);
+  finding.first_sign->mutable_counters()->set_steps(3);
+  EXPECT_FALSE(SameCause(MarksOf(finding).back(), MarkOf(missing_row))) << "it may be a defect of deletes";
   finding.first_sign->mutable_counters()->set_steps(2);
   const std::vector<CauseMark> marks = MarksOf(finding);
   ASSERT_EQ(marks.size(), 2u);
@@ -261,6 +263,25 @@ TEST(CauseTest, AMissingRowAndAnExtraRowHaveTwoIds) {
   const auto id_of = [](const check::Difference& row) { return CodedId({"ledger.rows-differ", {}, {}, {row}}); };
   EXPECT_EQ(id_of({"key", "\"a\"", "\"1\"", std::nullopt}), id_of({"key", "\"b\"", "\"2\"", std::nullopt}));
   EXPECT_NE(id_of({"key", "\"a\"", "\"1\"", std::nullopt}), id_of({"key", "\"a\"", std::nullopt, "\"1\""}));
+}
+
+TEST(CauseTest, TwoCodesWithOneSymptomAreTwoReports) {
+  run::Result rows = CodedResult({"ledger.rows-differ", {}, {}, {{"key", "\"a\"", "\"1\"", std::nullopt}}});
+  run::Result other = rows;
+  other.mutable_violations(0)->set_code("ledger.snapshot-differs");
+  ASSERT_NE(rows.violations(0).symptom(), "");
+  EXPECT_TRUE(SameReport(rows, rows));
+  EXPECT_FALSE(SameReport(rows, other));
+}
+
+TEST(CauseTest, APlanThatLacksTheStepsOfACauseIsNotCountedUnderIt) {
+  const CauseMark cause = MarkOf(ExtraRow(0, 1, "a", std::string(kCreate) + kRestore));
+  for (const bool restores : {false, true}) {
+    CauseMark found = MarkOf(ExtraRow(0, 1, "a", std::string(kCreate) + kCrash + (restores ? kRestore : "")));
+    found.set_is_minimal(false);
+    EXPECT_EQ(MayBeOf(found, cause), restores);
+    EXPECT_EQ(SameCause(found, cause), restores);
+  }
 }
 
 TEST(CauseTest, TheExplanationsOfOneFailedCheckAreOneCause) {

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "harness/campaign/build_info.h"
 #include "harness/campaign/findings/finding_text.h"
+#include "harness/campaign/findings/shared_use.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/campaign/text_file.h"
 #include "harness/plan/plan_text.h"
@@ -59,6 +60,7 @@ FindingRecord RecordOf(const Finding& finding) {
   record.set_twice(finding.minimal.twice());
   record.set_is_minimal(finding.is_minimal);
   CopySystem(finding.minimal, &record);
+  if (record.has_use()) *record.mutable_use() = SharedUse(record.use());
   record.set_repeats(finding.repeats);
   record.set_repeats_failed(finding.repeats_failed);
   *record.mutable_refused() = finding.result.refused();
@@ -106,13 +108,18 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
                   finding.is_minimal ? ", and no smaller one that was tried fails in the same way.\n"
                                      : ". Smaller ones may fail, too: the search for them did not come to its end.\n");
   absl::StrAppend(&text, "\nReplay it:\n\n    holdfast replay ", folder, "\n\n");
+  if (SharedUse(finding.minimal.use()).is_masked()) {
+    text +=
+        "Secrets in your commands are masked here. Outside of its campaign's folder, a replay needs the commands "
+        "again.\n\n";
+  }
   if (finding.minimal.cluster() == SIMULATION) {
     absl::StrAppend(&text, "See why it fails:\n\n    holdfast explain ", folder, "\n\n");
   }
   absl::StrAppend(&text, WithoutHoldfastText(finding.shown, finding.why_no_script, folder));
   absl::StrAppend(&text, "## What was found\n\n```\n", ViolationsText(finding.result), "```\n\n");
   if (const std::vector<std::string> output = CommandOutput(finding); !output.empty()) {
-    const SystemUse& use = finding.minimal.use();
+    const SystemUse use = SharedUse(finding.minimal.use());
     const std::string commands = use.recipe().empty()
                                      ? absl::StrCat("--save: ", use.save(), "\n--restore: ", use.restore())
                                      : "--recipe: " + use.recipe();

@@ -54,6 +54,10 @@ std::string LimitsText(const run::Result& result) {
   for (const auto& [what, times] : refused) absl::StrAppend(&text, "refused: ", what, " (", times, " times)\n");
   const std::map<std::string, uint64_t> documented(result.documented().begin(), result.documented().end());
   for (const auto& [what, times] : documented) absl::StrAppend(&text, "documented: ", what, " (", times, " times)\n");
+  const auto& remarks = result.drill().remarks();
+  for (const auto& [remark, times] : std::map<std::string, uint64_t>(remarks.begin(), remarks.end())) {
+    absl::StrAppend(&text, "note: ", remark, "\n");
+  }
   for (const std::string& what : result.not_watched()) absl::StrAppend(&text, "not watched: ", what, "\n");
   for (const std::string& judge : result.silent_judges()) {
     absl::StrAppend(&text, "silent judge: ", judge, " got no input\n");

@@ -20,7 +20,8 @@ std::string CheckerText(const run::Result& result);
 // Each violation with its code and its evidence, a line each; then the notes.
 std::string ViolationsText(const run::Result& result);
 
-// Returns what the plan asked and its cluster could not do, and what can't be looked at there, a line each.
+// Returns what the plan asked and its cluster could not do, the remarks of a drill, and what can't be looked at,
+// a line each.
 std::string LimitsText(const run::Result& result);
 // The steps of the plan that had no effect, a line each with the reason.
 std::string IdleStepsText(const plan::Plan& plan, const run::Result& result, faults::Words words);

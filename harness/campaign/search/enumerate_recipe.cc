@@ -123,7 +123,7 @@ absl::StatusOr<EnumerationSummary> EnumerateRecipe(
   if (absl::IsCancelled(counted.status())) return summary;
   if (!counted.ok()) return counted.status();
   const run::Result& result = counted->result();
-  if (result.verdict() == run::Result::BROKEN) return absl::InternalError(result.harness_error());
+  if (result.verdict() == run::Result::BROKEN) return ErrorOf(result);
   if (IsFailure(result)) {
     ++summary.findings;
     on_finding(counting, result);

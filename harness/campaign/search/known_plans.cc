@@ -35,7 +35,8 @@ absl::Status RunKnownPlans(const KnownPlans& plans, const Options& options) {
                         .done =
                             [&](uint64_t number, const TrialReport& report) {
                               const size_t plan = number / plans.times;
-                              if (!is_done[plan]) is_done[plan] = !plans.done(plan, trial_of(number), report);
+                              const Trial trial = trial_of(number);
+                              if (!is_done[plan]) is_done[plan] = !plans.done(plan, trial, Attributed(trial, report));
                             },
                         .go_on = [&] { return !options.ShouldStop(); }});
 }

@@ -109,8 +109,9 @@ absl::Status RandomPlans::Run(const Part& part) {
                   },
                   .run = [&](uint64_t number) { return RunTrial(TrialOf(number), recorded); },
                   .done =
-                      [&](uint64_t number, const TrialReport& report) {
+                      [&](uint64_t number, TrialReport report) {
                         if (is_stopped) return;
+                        if (is_live) report = Attributed(TrialOf(number), std::move(report));
                         if (settings.guided() && report.result().verdict() != run::Result::BROKEN) {
                           reached.emplace(number, FeaturesOf(report.result()));
                         }

@@ -195,6 +195,12 @@ std::chrono::nanoseconds ChildProcess::TimeKeptWaiting() const {
   return std::chrono::nanoseconds(waiting_ns);
 }
 
+bool ChildProcess::IsStopped() const {
+  siginfo_t info{};
+  return pid_ != 0 && waitid(P_PID, static_cast<id_t>(pid_), &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
+         info.si_pid != 0;
+}
+
 ChildProcess::End ChildProcess::Reap() {
   if (pid_ == 0) return {};
   int status = 0;

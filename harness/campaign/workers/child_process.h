@@ -48,6 +48,8 @@ class ChildProcess {
   uint64_t MemoryBytes() const;
   // Returns how long the child's first thread has waited for a processor in all. 0 if the kernel does not count that.
   std::chrono::nanoseconds TimeKeptWaiting() const;
+  // Returns whether a signal has stopped it.
+  bool IsStopped() const;
 
   struct End {
     std::string how;                 // "killed by signal 6 (Aborted)"

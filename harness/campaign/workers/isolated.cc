@@ -31,7 +31,9 @@ absl::StatusOr<TrialReport> RunIsolated(const std::function<TrialReport()>& work
 
 absl::StatusOr<TrialReport> RunIsolated(const Trial& trial, const TrialOptions& options,
                                         const IsolatedOptions& isolated) {
-  return RunIsolated([&] { return RunTrial(trial, options); }, isolated);
+  absl::StatusOr<TrialReport> report = RunIsolated([&] { return RunTrial(trial, options); }, isolated);
+  if (!report.ok()) return report;
+  return Attributed(trial, *std::move(report));
 }
 
 size_t RunsAtOnce() { return 2 * static_cast<size_t>(DefaultJobs()); }

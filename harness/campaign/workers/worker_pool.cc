@@ -22,6 +22,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr int kPollMs = 100;
+constexpr std::chrono::seconds kLatePoll(1);
 constexpr std::chrono::milliseconds kMemoryInterval(500);
 constexpr size_t kStackLinesMax = 60;
 
@@ -151,14 +152,20 @@ class Pool {
     }
   }
 
-  void Wait() const {
+  void Wait() {
     std::vector<pollfd> fds;
     for (const Lane& lane : lanes_) {
       if (!lane.number) continue;
       fds.push_back({lane.child->reply_fd(), POLLIN, 0});
       fds.push_back({lane.child->error_fd(), POLLIN, 0});  // a negative one is passed over
     }
+    const Clock::time_point start = Clock::now();
     poll(fds.data(), fds.size(), kPollMs);
+    // A run does not hang while it is stopped. If this process was stopped, so may the runs have been.
+    const Clock::duration spent = Clock::now() - start;
+    for (Lane& lane : lanes_) {
+      if (lane.number && (spent > kLatePoll || lane.child->IsStopped())) lane.deadline += spent;
+    }
   }
 
   // Hands over what a lane has come to, if it has.

@@ -1,8 +1,11 @@
 #include "harness/driver/drill/driver_drill_site.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -118,7 +121,8 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   }
   // Only the last backup is in question, if nothing is promised for a power loss.
   if (!procedure_.is_durable && repository_->disk() != nullptr) status = repository_->disk()->Sync();
-  if (!procedure_.is_recipe) folders_->AwaitTurn();
+  const std::optional<SandboxOptions>& sandbox = options_.commands.sandbox;
+  if (!procedure_.is_recipe && (!sandbox || !sandbox->writable.empty())) folders_->AwaitTurn();
   LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action]},
                    backup, possible);
   if (status.ok()) status = run.Run(&period);
@@ -127,7 +131,10 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
     remarks_.insert("after a backup the database took no writes until it was restarted");
   if (action == Drill::BACKUP && period.command.succeeded && !system_->user_backup()->details().counts) {
     has_notifier_ = false;
-    remarks_.insert("this machine gives no seccomp notifier, so backups were not slowed, and fewer faults struck them");
+    remarks_.insert(absl::StrCat(options_.commands.is_sandboxed() || geteuid() == 0
+                                     ? "this machine gives no seccomp notifier"
+                                     : "without a sandbox, a watch on your commands would take sudo from them",
+                                 ", so backups were not slowed, and fewer faults struck them"));
   }
   std::error_code error;
   period.is_elsewhere = !procedure_.is_recipe && std::filesystem::is_empty(commands_->Backup(backup).folder, error);
@@ -263,6 +270,7 @@ absl::Status DriverDrillSite::ReadRestored(bool is_disturbed, Ambush* ambush, Re
     });
     status = system_->user_backup()->StartServers();
     system_->set_on_wait(nullptr);
+    if (absl::IsDeadlineExceeded(status)) return status;
   }
   command.struck += ambush->struck();
   command.place = ambush->place();
@@ -276,7 +284,8 @@ absl::Status DriverDrillSite::ReadRestored(bool is_disturbed, Ambush* ambush, Re
   }
   const bool is_of_backup = restored->has_started ? absl::IsDataLoss(state.status()) : absl::IsUnavailable(status);
   if (!is_of_backup && command.succeeded) return state.status();
-  restored->why_no_state = absl::StrReplaceAll(state.status().message(), {{system_->guard().directory() + "/", ""}});
+  restored->why_no_state = system_->user_backup()->secrets().Masked(
+      absl::StrReplaceAll(state.status().message(), {{system_->guard().directory() + "/", ""}}));
   return absl::OkStatus();
 }
 
@@ -312,6 +321,7 @@ std::vector<std::string> DriverDrillSite::Remarks() const {
     remarks.emplace_back(
         "a restore left files that do not belong to the database's user; Holdfast changed their owner");
   }
+  if (system_->sandbox() != nullptr) std::ranges::move(system_->sandbox()->Changes(), std::back_inserter(remarks));
   if (options_.commands.is_sandboxed() && system_->network() == nullptr) {
     remarks.push_back("the server did not listen at its usual port, since " + system_->reduced().front());
   }
@@ -326,7 +336,7 @@ std::string DriverDrillSite::Logs() const {
     absl::StrAppend(&logs, "--- the end of the log of node ", n, "\n");
     for (std::string line; std::getline(file, line);) absl::StrAppend(&logs, history::ReadableText(line), "\n");
   }
-  return logs;
+  return system_->user_backup()->secrets().Masked(logs);
 }
 
 }  // namespace holdfast::driver

@@ -42,7 +42,8 @@ absl::Status InChildProcess(const std::function<absl::Status()>& work) {
 absl::Status TrySandbox(const LiveSystem::Options& options, const Description& description) {
   const auto guard = RunGuard::Start({.parent = options.work_parent, .guard_binary = options.guard_binary});
   if (!guard.ok()) return absl::UnavailableError(absl::StrCat("--work-dir: ", guard.status().message()));
-  absl::Status status = EnterSandbox((*guard)->directory(), *options.backup.sandbox);
+  const auto sandbox = Sandbox::Enter((*guard)->directory(), *options.backup.sandbox);
+  absl::Status status = sandbox.status();
   if (status.ok()) {
     const auto command =
         UserCommand::Start({.command = "true", .environment = {}, .output_file = "", .is_apart = true});

@@ -1,7 +1,7 @@
 // Keeps the jobs of a campaign from replacing each other's backups.
 //
-// A command that ignores $HOLDFAST_BACKUP may write to a folder that all sandboxes share, such as the working
-// directory. So jobs take turns until one has seen the command use its own folder. The object is made before the jobs
+// A command that ignores $HOLDFAST_BACKUP may write to a folder that all jobs share, such as one of
+// --writable. So jobs take turns until one has seen the command use its own folder. The object is made before the jobs
 // are forked.
 
 #ifndef HARNESS_DRIVER_DRILL_SHARED_FOLDERS_H_

@@ -25,6 +25,7 @@ int64_t SteadyMs() {
       .count();
 }
 
+constexpr char kUnanswered[] = "the driver did not answer in time";
 constexpr std::string_view kBlank = " \t\r\n";
 
 bool IsBlank(std::string_view line) { return line.find_first_not_of(kBlank) == std::string_view::npos; }
@@ -332,7 +333,7 @@ void DriverChannel::EndLateCalls(int64_t now_ms) {
     } else if (health_.ok()) {
       ++unanswered_;
       given_up_.insert(id);
-      answer.set_reason(absl::StrCat("the driver did not answer in time", LogEnd()));
+      answer.set_reason(absl::StrCat(kUnanswered, LogEnd()));
       // Many clients can wait at the same time, so the number alone says little.
       if (++unanswered_in_row_ >= kUnansweredInRowMax && now_ms - alive_ms_ >= kSilenceMsMax) {
         Break(absl::StrCat("the driver is hung: it did not answer ", kUnansweredInRowMax,
@@ -343,6 +344,10 @@ void DriverChannel::EndLateCalls(int64_t now_ms) {
     }
     EndCall(id, answer);
   }
+}
+
+bool DriverChannel::IsUnanswered(const Answer& answer) {
+  return answer.outcome() == Answer::indeterminate && answer.reason().starts_with(kUnanswered);
 }
 
 void DriverChannel::Break(std::string reason) {

@@ -62,6 +62,8 @@ class DriverChannel {
   // Calls that were not answered in time so far.
   uint64_t unanswered() const { return unanswered_; }
   pid_t pid() const { return child_->pid(); }
+  // Returns whether the answer stands for one of those.
+  static bool IsUnanswered(const Answer& answer);
   // The driver's process has ended, as it should after `bye`.
   bool HasEnded() { return child_->Poll().has_value(); }
   // The last line that the driver wrote to its log, for messages.

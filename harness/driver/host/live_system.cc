@@ -48,6 +48,9 @@ absl::Status StatusOf(const DriverChannel& channel, const Request& request, cons
   if (answer.unknown_call()) {
     return absl::UnimplementedError(absl::StrCat("the driver does not know the call ", CallName(request)));
   }
+  if (DriverChannel::IsUnanswered(answer)) {
+    return absl::DeadlineExceededError(absl::StrCat(CallName(request), ": ", answer.reason()));
+  }
   return absl::UnavailableError(absl::StrCat("the driver answered ", CallName(request), " with ",
                                              OutcomeName(answer.outcome()), answer.reason().empty() ? "" : ": ",
                                              answer.reason()));
@@ -166,8 +169,9 @@ absl::Status LiveSystem::Open() {
     std::fprintf(stderr, "data: %s\n", guard_->directory().c_str());
   }
   if (options_.backup.is_sandboxed()) {
-    if (absl::Status entered = EnterSandbox(guard_->directory(), *options_.backup.sandbox); !entered.ok())
-      return entered;
+    absl::StatusOr<std::unique_ptr<Sandbox>> sandbox = Sandbox::Enter(guard_->directory(), *options_.backup.sandbox);
+    if (!sandbox.ok()) return sandbox.status();
+    sandbox_ = *std::move(sandbox);
   }
   if (options_.own_network) {
     absl::StatusOr<std::unique_ptr<PrivateNetwork>> network = PrivateNetwork::Create(nodes);
@@ -192,6 +196,7 @@ absl::Status LiveSystem::Open() {
   absl::StatusOr<std::unique_ptr<DriverChannel>> started = DriverChannel::Start(channel);
   if (!started.ok()) return started.status();
   channel_ = *std::move(started);
+  stalls_ = std::make_unique<process::StallWatch>(channel_->pid());
   const std::map<std::string, uint32_t> no_ports;
   const std::map<std::string, uint32_t> usual_ports(description_.usual_ports().begin(),
                                                     description_.usual_ports().end());
@@ -200,7 +205,8 @@ absl::Status LiveSystem::Open() {
                            .port_names = {description_.ports().begin(), description_.ports().end()},
                            .first_port = options_.first_port,
                            .usual_ports = options_.backup.is_sandboxed() ? usual_ports : no_ports,
-                           .is_embedded = description_.embedded()},
+                           .is_embedded = description_.embedded(),
+                           .processes = sandbox_ == nullptr ? -1 : sandbox_->space_of_servers()},
                           guard_.get(), network_.get());
   if (!system_nodes.ok()) return system_nodes.status();
   nodes_ = *std::move(system_nodes);
@@ -234,6 +240,7 @@ absl::StatusOr<Answer> LiveSystem::Ask(const Request& request) { return AskDrive
 absl::Status LiveSystem::ConfigureNodes(bool restored) {
   for (uint32_t n = 1; n <= nodes_->size(); ++n) {
     Request request;
+    request.set_deadline_ms(static_cast<uint32_t>(options_.patience_ms));
     request.mutable_node()->set_n(n);
     request.mutable_node()->set_restored(restored);
     request.mutable_node()->set_cache(options_.cache);
@@ -325,8 +332,9 @@ absl::StatusOr<Answer> LiveSystem::AskUntilOk(const Request& question) {
     if (!channel_->health().ok()) return channel_->health();
     if (absl::IsUnimplemented(answer.status())) return answer.status();
     if (LiveClock::now() > give_up) {
-      return absl::UnavailableError(absl::StrCat("the cluster does not serve after ", options_.patience_ms / 1'000,
-                                                 " s: ", std::string(answer.status().message())));
+      return absl::Status(answer.status().code(),
+                          absl::StrCat("the cluster does not serve after ", options_.patience_ms / 1'000,
+                                       " s: ", answer.status().message()));
     }
     if (!told && LiveClock::now() > begin + kLongWait) {
       options_.on_long_wait(std::string(answer.status().message()));

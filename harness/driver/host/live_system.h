@@ -26,6 +26,7 @@
 #include "harness/driver/host/run_guard.h"
 #include "harness/driver/host/system_nodes.h"
 #include "harness/driver/host/user_backup.h"
+#include "harness/process/stall_watch.h"
 
 namespace holdfast::driver {
 
@@ -70,6 +71,8 @@ class LiveSystem {
   SystemNodes& nodes() { return *nodes_; }
   PrivateNetwork* network() { return network_.get(); }  // null: there is none
   RunGuard& guard() { return *guard_; }
+  const Sandbox* sandbox() const { return sandbox_.get(); }  // null: there is none
+  const process::StallWatch& stalls() const { return *stalls_; }
   UserBackup* user_backup() { return user_backup_.get(); }  // null: the driver makes the snapshots
   // How much of the cluster may lose its power with these settings of the servers (Description.power_loss).
   Description::PowerLoss::Harmless harmless_power_loss() const {
@@ -103,7 +106,8 @@ class LiveSystem {
   absl::Status WaitUntilServing(const Request& question) { return AskUntilOk(question).status(); }
   // The same for any request that is harmless to repeat. Returns the answer.
   absl::StatusOr<Answer> AskUntilOk(const Request& question);
-  // CallAndWait, and an error that says what the driver answered if the outcome is not ok.
+  // CallAndWait, and an error that says what the driver answered if the outcome is not ok. Here and in all methods
+  // above, DeadlineExceeded means that the driver did not answer, which says nothing about the system.
   absl::StatusOr<Answer> Ask(const Request& request);
 
   static constexpr int64_t kPatienceMs = 120'000;  // for servers to start and to serve
@@ -126,8 +130,10 @@ class LiveSystem {
   std::function<absl::Status()> on_wait_;
   // The order matters: servers and driver end before their network and the guard.
   std::unique_ptr<RunGuard> guard_;
+  std::unique_ptr<Sandbox> sandbox_;
   std::unique_ptr<PrivateNetwork> network_;
   std::unique_ptr<DriverChannel> channel_;
+  std::unique_ptr<process::StallWatch> stalls_;
   std::unique_ptr<SystemNodes> nodes_;
   std::unique_ptr<UserBackup> user_backup_;
 };

@@ -25,18 +25,18 @@ std::string ReadProcFile(const std::string& path) {
   return text;
 }
 
-bool IsBesideUs(const std::string& proc) {
+bool IsBesideServers(const ProcessFamily& family, const std::string& proc) {
   struct stat theirs {};
   struct stat ours {};
   return stat((proc + "/ns/pid").c_str(), &theirs) == 0 && stat("/proc/self/ns/pid", &ours) == 0 &&
-         theirs.st_ino == ours.st_ino;
+         (theirs.st_ino == ours.st_ino || theirs.st_ino == family.space_of_servers);
 }
 
 bool IsMember(const ProcessFamily& family, const std::string& proc) {
   struct stat info {};
   if (!family.networks.empty() && stat((proc + "/ns/net").c_str(), &info) == 0 &&
       family.networks.contains(info.st_ino)) {
-    return !family.spares_commands || IsBesideUs(proc);
+    return !family.spares_commands || IsBesideServers(family, proc);
   }
   if (family.mark.empty()) return false;
   // Variables end with a zero byte; the mark must be a whole one.

@@ -21,6 +21,7 @@ struct ProcessFamily {
   std::set<uint64_t> networks;  // inodes of the namespaces
   // Users' commands run in the network of a node, but in another namespace for processes. They are no part of the node.
   bool spares_commands = false;
+  uint64_t space_of_servers = 0;  // the inode of the servers' own namespace for processes; 0: they have none
 
   std::vector<pid_t> Members() const;
   // Sends a signal to all members. Repeats until it meets no new member, since a program may start another meanwhile.

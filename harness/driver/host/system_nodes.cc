@@ -74,6 +74,7 @@ absl::StatusOr<std::unique_ptr<SystemNodes>> SystemNodes::Create(const Options& 
                                                                  PrivateNetwork* network) {
   std::unique_ptr<SystemNodes> nodes(new SystemNodes(guard, network));
   nodes->nodes_.resize(options.nodes);
+  nodes->processes_ = options.processes;
   process::ProcessDisks::Options disks{.directories = {}, .kill = [all = nodes.get()](uint32_t n) { all->Kill(n); }};
   for (uint32_t n = 1; n <= options.nodes; ++n) {
     Place& place = nodes->places_.emplace_back();
@@ -85,6 +86,7 @@ absl::StatusOr<std::unique_ptr<SystemNodes>> SystemNodes::Create(const Options& 
     node.log_file = absl::StrCat(place.dir(), ".log");
     node.family.mark = absl::StrCat("HOLDFAST_NODE=", place.dir());
     node.family.spares_commands = true;
+    node.family.space_of_servers = NamespaceInode(options.processes);
     if (network != nullptr) node.family.networks.insert(NamespaceInode(network->NamespaceOf(n)));
     if (mkdir(place.dir().c_str(), 0700) != 0) {
       return absl::UnavailableError(absl::StrCat(place.dir(), ": ", std::strerror(errno)));
@@ -137,6 +139,7 @@ process::NodeProcess::Options SystemNodes::LaunchOf(uint32_t n, const Command& c
   for (const auto& [name, value] : node.command.env()) launch.environment.push_back(absl::StrCat(name, "=", value));
   launch.directory = places_[n - 1].dir();
   launch.account = node.launch.account;
+  launch.processes = processes_;
   if (network_ != nullptr) launch.network = network_->NamespaceOf(n);
   return launch;
 }

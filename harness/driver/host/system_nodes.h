@@ -44,6 +44,7 @@ class SystemNodes {
     uint16_t first_port = 22'000;
     std::map<std::string, uint32_t> usual_ports = {};  // Nodes of a private network get these, by their names.
     bool is_embedded = false;
+    int processes = -1;  // as in NodeProcess
   };
   // Guard and network outlive the object; no network: null.
   static absl::StatusOr<std::unique_ptr<SystemNodes>> Create(const Options& options, RunGuard* guard,
@@ -120,6 +121,7 @@ class SystemNodes {
   std::vector<Node> nodes_;
   std::vector<int> reserved_ports_;  // sockets that are bound but never listen
   bool reuses_prepared_ = false;
+  int processes_ = -1;
   std::function<void()> in_child_;
 };
 

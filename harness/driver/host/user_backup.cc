@@ -1,6 +1,7 @@
 #include "harness/driver/host/user_backup.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -13,8 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/driver/host/server_files.h"
+#include "harness/driver/sandbox/command_output.h"
 
 namespace holdfast::driver {
 namespace {
@@ -106,7 +109,13 @@ absl::Status CheckCommands(const BackupCommands& commands, const Description& de
 }
 
 UserBackup::UserBackup(LiveSystem* system, BackupCommands commands, std::string name)
-    : system_(system), commands_(std::move(commands)), name_(std::move(name)) {}
+    : system_(system), commands_(std::move(commands)), name_(std::move(name)) {
+  for (const std::string* command : {&commands_.save, &commands_.restore, &commands_.load}) secrets_.Learn(*command);
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(*variable, absl::MaxSplits('=', 1));
+    secrets_.Learn(absl::StrCat(parts.first, "='", parts.second, "'"));
+  }
+}
 
 UserBackup::Task UserBackup::TaskOf(Job job, const std::string& folder, uint32_t deadline_ms) const {
   return {.job = job,
@@ -172,7 +181,8 @@ absl::Status UserBackup::Begin(Task task, Company company) {
                                      .is_apart = commands_.is_sandboxed(),
                                      .watch = company_.watch,
                                      .disk = task_.disk,
-                                     .answer_file = task_.folder.empty() ? PathOf("answer") : ""});
+                                     .answer_file = task_.folder.empty() ? PathOf("answer") : "",
+                                     .mark = Mark()});
   if (!command.ok()) return command.status();
   command_ = *std::move(command);
   deadline_ = Clock::now() + std::chrono::milliseconds(task_.deadline_ms);
@@ -206,11 +216,8 @@ absl::Status UserBackup::MakeFolders() {
 }
 
 std::vector<std::string> UserBackup::Environment() {
-  std::vector<std::string> variables = {system_->guard().mark(),
-                                        Mark(),
-                                        "HOLDFAST_START=" + PathOf("start"),
-                                        "HOLDFAST_IMAGE=" + PathOf("image"),
-                                        "HOLDFAST_BACKUP=" + task_.folder,
+  std::vector<std::string> variables = {system_->guard().mark(), "HOLDFAST_START=" + PathOf("start"),
+                                        "HOLDFAST_IMAGE=" + PathOf("image"), "HOLDFAST_BACKUP=" + task_.folder,
                                         absl::StrCat("HOLDFAST_NODES=", system_->nodes().size())};
   for (const auto& [name, value] : system_->nodes().command(node_).client_env()) {
     variables.push_back(absl::StrCat(name, "=", value));
@@ -244,7 +251,8 @@ std::string UserBackup::Mark() const { return "HOLDFAST_STOP=" + PathOf("stop");
 ProcessFamily UserBackup::Family() const { return {.mark = Mark(), .networks = {}}; }
 
 bool UserBackup::IsOver() {
-  return command_->end().has_value() || Clock::now() > deadline_ || !system_->channel().health().ok();
+  if (system_->sandbox() != nullptr) room_.Update(system_->sandbox()->Room());
+  return command_->end().has_value() || Clock::now() > deadline_ || !system_->channel().health().ok() || !room_.ok();
 }
 
 UserBackup::Ending UserBackup::End() {
@@ -253,13 +261,14 @@ UserBackup::Ending UserBackup::End() {
     return absl::StrReplaceAll(text, {{system_->guard().directory() + "/", ""}});
   };
   const std::optional<process::NodeProcess::End> end = command_->end();
-  const std::string output = shorten(command_->Output());
-  details_ = {.complaint = shorten(command_->Complaint()),
+  const CommandOutput printed(PathOf("output"), PathOf("answer"), &secrets_);
+  const std::string output = shorten(printed.End());
+  details_ = {.complaint = shorten(printed.Complaint()),
               .struck = command_->struck(),
-              .lines = command_->Answer(),
+              .lines = printed.answer(),
               .took_ms = command_->ElapsedMs(),
               .counts = command_->counts(),
-              .health = command_->health()};
+              .health = room_.ok() ? command_->health() : room_};
   command_.reset();
   if (!commands_.is_sandboxed()) Family().End(kCommandStopMs);
   const bool is_good = end && end->signal == 0 && end->exit_code == 0;

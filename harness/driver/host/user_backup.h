@@ -20,6 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "harness/cluster/secrets.h"
 #include "harness/driver/driver.pb.h"
 #include "harness/driver/host/process_family.h"
 #include "harness/driver/recipe/recipe.h"
@@ -84,7 +85,7 @@ class UserBackup {
     std::vector<std::string> lines = {};  // of a recipe's standard output
     uint64_t took_ms = 0;
     std::optional<OperationCounts> counts = {};
-    absl::Status health = {};  // as in UserCommand
+    absl::Status health = {};  // as in UserCommand, or Sandbox::Room
   };
 
   // Objects with different names can run their commands at the same time.
@@ -106,6 +107,8 @@ class UserBackup {
   Ending Wait();
   bool is_running() const { return command_ != nullptr; }
   const Details& details() const { return details_; }
+  // Returns those of the environment, of the commands, and of their output so far.
+  const Secrets& secrets() const { return secrets_; }
 
   // Replaces the cluster by a new one, runs the command that restores, and waits until the cluster serves. DataLoss:
   // the command or the backup is to blame.
@@ -144,6 +147,8 @@ class UserBackup {
   Clock::time_point next_checkpoint_;
   std::vector<uint32_t> stopped_;  // the nodes that the command has stopped
   Details details_;
+  Secrets secrets_;
+  absl::Status room_;
   Ending last_restore_ = "";
   bool has_changed_owners_ = false;
 };

@@ -13,6 +13,7 @@
 #include <system_error>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "harness/driver/host/programs.h"
@@ -77,13 +78,50 @@ std::optional<WrongOption> WrongOptionOf(const RecipeOptions& options) {
   return WrongChoice(options);
 }
 
+bool IsNamedInRecipe(const Recipe& recipe, const fs::path& file) {
+  std::error_code error;
+  return std::ranges::any_of(fs::directory_iterator(recipe.folder, error), [&](const fs::directory_entry& other) {
+    if (other.path() == file || !other.is_regular_file(error) || other.file_size(error) > kRecipeBytesMax) return false;
+    std::ifstream text(other.path(), std::ios::binary);
+    return absl::StrContains(std::string(std::istreambuf_iterator<char>(text), {}), file.filename().string());
+  });
+}
+
+// A script such as list.sh is meant to be one of the executables, unless another file calls it.
+absl::Status CheckMisnamed(const Recipe& recipe, const std::string& executable) {
+  std::error_code error;
+  for (const char* ending : {".sh", ".bash", ".py", ".pl", ".rb"}) {
+    const fs::path file = fs::path(recipe.folder) / (executable + ending);
+    if (recipe.Has(executable) || !fs::exists(file, error) || IsNamedInRecipe(recipe, file)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(file.string(), ": nothing would run it; rename it to ", executable));
+  }
+  return absl::OkStatus();
+}
+
+// Links are followed. What is neither a file nor a folder is left out, such as the dangling link by which an editor
+// locks a file.
+void CopyForAll(const fs::path& from, const fs::path& to, std::error_code* error) {
+  std::error_code unreadable;
+  const fs::file_status status = fs::status(from, unreadable);
+  if (!fs::is_directory(status) && !fs::is_regular_file(status)) return;
+  fs::is_directory(status) ? fs::create_directory(to, *error) : fs::copy_file(from, to, *error);
+  const bool is_run = fs::is_directory(status) || (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
+  if (!*error) fs::permissions(to, fs::perms(is_run ? 0755 : 0644), *error);
+  if (*error || !fs::is_directory(status)) return;
+  for (const fs::directory_entry& entry : fs::directory_iterator(from, *error)) {
+    if (!*error) CopyForAll(entry.path(), to / entry.path().filename(), error);
+  }
+}
+
 absl::Status CheckRecipeFiles(const Recipe& recipe) {
   for (const std::string name : kRecipeExecutables) {
     const std::string path = recipe.folder + "/" + name;
+    if (absl::Status misnamed = CheckMisnamed(recipe, name); !misnamed.ok()) return misnamed;
     if (!recipe.Has(name) && (name == "backup" || name == "restore")) {
       return absl::InvalidArgumentError(path + ": there is no such file, and every recipe needs it");
     }
-    absl::Status status = recipe.Has(name) ? CheckUserCommand("--recipe", QuotedForShell(path)) : absl::OkStatus();
+    if (!recipe.Has(name)) continue;
+    const absl::Status status = CheckUserCommand("--recipe", QuotedForShell(path), /*knows_path=*/false);
     if (!status.ok()) return absl::InvalidArgumentError(status.message().substr(sizeof "--recipe"));
   }
   uintmax_t bytes = 0;
@@ -174,6 +212,11 @@ absl::Status CheckRecipe(const Recipe& recipe, const Description& system) {
     if (!FindProgram(program).ok())
       return refuse("it needs the program " + program + "; install it, or name its folder with --programs");
   }
+  for (const std::string name : kRecipeExecutables) {
+    if (!recipe.Has(name)) continue;
+    absl::Status status = CheckUserCommand("--recipe", QuotedForShell(recipe.folder + "/" + name));
+    if (!status.ok()) return status;
+  }
   if (geteuid() == 0 && !options.user().empty() && !FindAccount(options.user()).ok()) {
     return refuse("this machine has no user " + options.user());
   }
@@ -182,13 +225,7 @@ absl::Status CheckRecipe(const Recipe& recipe, const Description& system) {
 
 absl::Status CopyRecipe(const Recipe& recipe, const std::string& folder) {
   std::error_code error;
-  fs::copy(recipe.folder, folder, fs::copy_options::recursive, error);
-  if (!error) fs::permissions(folder, fs::perms(0755), error);
-  for (auto it = error ? fs::recursive_directory_iterator() : fs::recursive_directory_iterator(folder, error);
-       !error && it != fs::end(it); it.increment(error)) {
-    const bool is_run = (it->status().permissions() & fs::perms::owner_exec) != fs::perms::none;
-    fs::permissions(it->path(), fs::perms(is_run ? 0755 : 0644), error);
-  }
+  CopyForAll(recipe.folder, folder, &error);
   return error ? absl::InvalidArgumentError(absl::StrCat(folder, ": ", error.message())) : absl::OkStatus();
 }
 

@@ -66,7 +66,11 @@ int InstallFilter(uint8_t count) {
     flags = 0;
     listener = install(flags);
   }
-  if (listener < 0 && errno == EACCES && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0) listener = install(flags);
+  // Without CAP_SYS_ADMIN, a filter costs the right to gain privileges. Root has none to gain, but others may need
+  // sudo.
+  if (listener < 0 && errno == EACCES && geteuid() == 0 && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0) {
+    listener = install(flags);
+  }
   return listener;
 }
 

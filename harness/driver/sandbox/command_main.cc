@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -25,6 +24,7 @@
 
 #include "harness/driver/sandbox/call_listener.h"
 #include "harness/driver/sandbox/command_watch.h"
+#include "harness/process/own_proc.h"
 
 namespace holdfast::driver {
 namespace {
@@ -46,10 +46,7 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
   if (std::string_view(argv[kNetwork]) != "-" && setns(open(argv[kNetwork], O_RDONLY | O_CLOEXEC), CLONE_NEWNET) != 0) {
     GiveUp("the network of the server");
   }
-  if (argv[kApart][0] == '1' &&
-      (unshare(CLONE_NEWNS) != 0 || mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0)) {
-    GiveUp("mounting /proc");
-  }
+  if (argv[kApart][0] == '1' && !process::MountOwnProc()) GiveUp("mounting /proc");
   const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
   ExposeCalls(argv[kWatched][0] == '1' ? ExposedCalls::kAll : ExposedCalls::kSyncs, to_watch);
   close(to_watch);

@@ -9,15 +9,14 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <sstream>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "harness/driver/host/programs.h"
 #include "harness/history/utf8.h"
 #include "harness/process/errno_status.h"
@@ -26,10 +25,6 @@ namespace holdfast::driver {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::streamoff kOutputBytesShown = 2'000;
-constexpr size_t kComplaintBytesMax = 240;
-constexpr size_t kOutputLinesMax = 100'000;
 
 constexpr char kStandIn[] = R"SH(#!/bin/bash
 name=${0##*/} user=root script=()
@@ -104,30 +99,22 @@ std::string FlawOfScript(const std::string& path, bool is_for_shell) {
   return absl::StrCat(":", line, ": the line ends with CRLF, which a shell misreads; dos2unix corrects the file");
 }
 
-std::string EndOfFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
-  const std::streamoff skipped = std::max<std::streamoff>(0, std::streamoff(file.tellg()) - kOutputBytesShown);
-  std::string text(kOutputBytesShown, '\0');
-  text.resize(static_cast<size_t>(file.seekg(skipped).read(text.data(), kOutputBytesShown).gcount()));
-  text = absl::StrReplaceAll(absl::StripAsciiWhitespace(text), {{"\n", " | "}, {"\t", " "}});
-  return (skipped > 0 ? "..." : "") + history::ReadableText(text);
-}
-
-// Beyond the limit, each line replaces the one before, so that the last line is always there.
-std::vector<std::string> LinesOfFile(const std::string& path) {
-  std::vector<std::string> lines;
-  std::ifstream file(path, std::ios::binary);
-  for (std::string line; std::getline(file, line);) {
-    if (absl::StripAsciiWhitespace(line).empty()) continue;
-    if (lines.size() == kOutputLinesMax) lines.pop_back();
-    lines.emplace_back(absl::StripAsciiWhitespace(line));
-  }
-  return lines;
+// Returns why the program of the script's first line can't be run; empty if it can, or if there is no such line.
+std::string FlawOfInterpreter(const std::string& path) {
+  std::array<char, 256> line{};
+  std::ifstream(path, std::ios::binary).get(line.data(), line.size());
+  if (!absl::StartsWith(line.data(), "#!")) return "";
+  const std::vector<std::string> words = absl::StrSplit(line.data() + 2, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  if (words.empty()) return "";
+  absl::Status found = FindProgram(fs::absolute(words[0])).status();
+  const bool is_searched = fs::path(words[0]).filename() == "env" && words.size() == 2;
+  if (found.ok() && is_searched) found = FindProgram(words[1]).status();
+  return found.ok() ? "" : absl::StrCat(":1: its interpreter ", found.message());
 }
 
 }  // namespace
 
-absl::Status CheckUserCommand(const std::string& flag, const std::string& command) {
+absl::Status CheckUserCommand(const std::string& flag, const std::string& command, bool knows_path) {
   const std::vector<std::string> words = PlainWords(WithQuotedPath(command));
   if (words.empty()) return absl::OkStatus();
   const std::string name = fs::path(words[0]).filename();
@@ -146,7 +133,8 @@ absl::Status CheckUserCommand(const std::string& flag, const std::string& comman
   } else if (const absl::Status found = FindProgram(script).status(); !found.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(flag, " ", found.message()));
   }
-  const std::string flaw = FlawOfScript(script, is_shell);
+  std::string flaw = FlawOfScript(script, is_shell);
+  if (flaw.empty() && !is_shell && knows_path) flaw = FlawOfInterpreter(script);
   return flaw.empty() ? absl::OkStatus() : absl::InvalidArgumentError(absl::StrCat(flag, " ", script, flaw));
 }
 
@@ -192,6 +180,7 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
       launch.environment.push_back(variable);
     }
   }
+  if (!options.mark.empty()) launch.arguments.push_back(options.mark);
   launch.arguments.insert(launch.arguments.end(), {"bash", "-c", WithQuotedPath(options.command)});
   launch.log_file = options.output_file;
   std::array<int, 2> ends{};
@@ -202,13 +191,13 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
   absl::StatusOr<std::unique_ptr<process::NodeProcess>> process = process::NodeProcess::Start(launch);
   close(ends[1]);
   if (launch.output >= 0) close(launch.output);
-  if (process.ok()) return std::unique_ptr<UserCommand>(new UserCommand(*std::move(process), ends[0], options));
+  if (process.ok()) return std::unique_ptr<UserCommand>(new UserCommand(*std::move(process), ends[0]));
   close(ends[0]);
   return process.status();
 }
 
-UserCommand::UserCommand(std::unique_ptr<process::NodeProcess> process, int line, const Options& options)
-    : process_(std::move(process)), line_(line), output_file_(options.output_file), answer_file_(options.answer_file) {}
+UserCommand::UserCommand(std::unique_ptr<process::NodeProcess> process, int line)
+    : process_(std::move(process)), line_(line) {}
 
 UserCommand::~UserCommand() { close(line_); }
 
@@ -243,28 +232,6 @@ void UserCommand::Release(bool is_done) const { send(line_, is_done ? "1" : "0",
 
 uint64_t UserCommand::ElapsedMs() const {
   return static_cast<uint64_t>((std::chrono::steady_clock::now() - begun_) / std::chrono::milliseconds(1));
-}
-
-std::string UserCommand::Output() const {
-  const std::string answer = EndOfFile(answer_file_);
-  const std::string output = EndOfFile(output_file_);
-  return absl::StrCat(answer, answer.empty() || output.empty() ? "" : " | ", output);
-}
-
-std::vector<std::string> UserCommand::Answer() const { return LinesOfFile(answer_file_); }
-
-std::string UserCommand::Complaint() const {
-  constexpr std::array kWords = {"error", "fatal", "panic", "failed:", "denied", "no such", "not found", "cannot"};
-  std::vector<std::string> lines = LinesOfFile(output_file_);
-  const size_t messages = lines.size();
-  std::ranges::move(Answer(), std::back_inserter(lines));
-  if (lines.empty()) return "";
-  const auto error = std::ranges::find_if(lines, [&kWords](const std::string& line) {
-    const std::string lower = absl::AsciiStrToLower(line);
-    return std::ranges::any_of(kWords, [&lower](const char* word) { return absl::StrContains(lower, word); });
-  });
-  const std::string& complaint = error != lines.end() ? *error : messages > 0 ? lines[messages - 1] : lines.back();
-  return history::ReadableText(absl::StrReplaceAll(complaint, {{"\t", " "}}), kComplaintBytesMax);
 }
 
 }  // namespace holdfast::driver

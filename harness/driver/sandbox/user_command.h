@@ -19,7 +19,8 @@
 namespace holdfast::driver {
 
 // Returns InvalidArgument, with the flag's name, if the command names a script that can't be run as it was saved.
-absl::Status CheckUserCommand(const std::string& flag, const std::string& command);
+// Its interpreter is looked for only if `knows_path`, which says that PATH has the folder of --programs.
+absl::Status CheckUserCommand(const std::string& flag, const std::string& command, bool knows_path = true);
 
 // Returns the text as one word of a shell.
 std::string QuotedForShell(const std::string& text);
@@ -46,6 +47,7 @@ class UserCommand {
     std::optional<CommandWatch::Options> watch = {};
     std::string disk = {};         // as in CommandWatch, also without a watch
     std::string answer_file = {};  // Not empty: the standard output goes there, and not to `output_file`.
+    std::string mark = {};         // "NAME=value": a variable that the command has, and its watch has not
   };
   static absl::StatusOr<std::unique_ptr<UserCommand>> Start(const Options& options);
   ~UserCommand();  // kills it
@@ -66,21 +68,12 @@ class UserCommand {
   const std::optional<OperationCounts>& counts() const { return counts_; }  // nullopt: nothing was watched
   uint64_t ElapsedMs() const;
 
-  // Returns the end of its output as one line.
-  std::string Output() const;
-  // Returns the lines of `answer_file` that are not empty, without the blanks around them.
-  std::vector<std::string> Answer() const;
-  // Returns the first line of its output that looks like an error, or else the last one.
-  std::string Complaint() const;
-
  private:
-  UserCommand(std::unique_ptr<process::NodeProcess> process, int line, const Options& options);
+  UserCommand(std::unique_ptr<process::NodeProcess> process, int line);
   Wish Take(const std::string& packet);
 
   const std::unique_ptr<process::NodeProcess> process_;
   const int line_;
-  const std::string output_file_;
-  const std::string answer_file_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::optional<process::NodeProcess::End> end_;
   absl::Status health_;

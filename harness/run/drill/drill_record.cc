@@ -145,6 +145,7 @@ Result DrillRecord::Conclude(const absl::Status& status) {
   if (!status.ok()) {
     result_.set_verdict(Result::BROKEN);
     result_.set_harness_error(std::string(status.message()));
+    result_.set_is_past_limit(absl::IsResourceExhausted(status));
   }
   return std::move(result_);
 }

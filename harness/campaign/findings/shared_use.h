@@ -1,0 +1,15 @@
+// The user's commands as findings and reports show them: without secrets. Only the state of a campaign keeps those.
+
+#ifndef HARNESS_CAMPAIGN_FINDINGS_SHARED_USE_H_
+#define HARNESS_CAMPAIGN_FINDINGS_SHARED_USE_H_
+
+#include "harness/campaign/trial.pb.h"
+
+namespace holdfast::campaign {
+
+// Sets `is_masked` if the commands had a secret.
+SystemUse SharedUse(SystemUse use);
+
+}  // namespace holdfast::campaign
+
+#endif  // HARNESS_CAMPAIGN_FINDINGS_SHARED_USE_H_

@@ -1,0 +1,57 @@
+#include "harness/cluster/secrets.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace holdfast {
+namespace {
+
+TEST(SecretsTest, WhatIsRecognisablyASecretIsMasked) {
+  const std::vector<std::pair<std::string, std::string>> texts = {
+      {"PGPASSWORD=hunter2 pg_dump shop", "PGPASSWORD=*** pg_dump shop"},
+      {"+ export 'MYSQL_PWD=x1' && true", "+ export 'MYSQL_PWD=***' && true"},
+      {"+ DB_PASS='two words'; go", "+ DB_PASS=***; go"},
+      {R"(AWS_SECRET_ACCESS_KEY="a\"b" aws s3)", "AWS_SECRET_ACCESS_KEY=*** aws s3"},
+      {"PGPASSWORD='$ecret' psql", "PGPASSWORD=*** psql"},
+      {"mariadb-dump -uroot -pabc --all-databases", "mariadb-dump -uroot -p*** --all-databases"},
+      {"mysqldump --password=abc shop", "mysqldump --password=*** shop"},
+      {"mongodump -u me -p abc", "mongodump -u me -p ***"},
+      {"gpg --batch --passphrase abc -c", "gpg --batch --passphrase *** -c"},
+      {"redis-cli -h x -a abc save", "redis-cli -h x -a *** save"},
+      {"pg_dump postgres://me:a@b@host/db", "pg_dump postgres://me:***@host/db"},
+      {"psql 'host=x password=abc'", "psql 'host=x password=***'"},
+      {"ALTER ROLE me PASSWORD 'abc';", "ALTER ROLE me PASSWORD ***;"},
+      {"curl -H 'Authorization: Bearer abc' -u me:abc", "curl -H 'Authorization: Bearer ***' -u me:***"},
+      {R"({"password": "abc", "user": "me"})", R"({"password": ***, "user": "me"})"},
+      {"repo1-cipher-pass = abc\n\xff", "repo1-cipher-pass = ***\n\xff"},
+      {"key AKIAABCDEFGHIJKLMNOP is wrong", "key *** is wrong"},
+      {"+ TOKEN=s3cr3t-x\n+ echo s3cr3t-x", "+ TOKEN=***\n+ echo ***"},
+      {"PGPASSWORD=postgres pg_dump postgres", "PGPASSWORD=*** pg_dump postgres"}};
+  for (const auto& [text, masked] : texts) {
+    EXPECT_EQ(WithoutSecrets(text), masked);
+    EXPECT_EQ(WithoutSecrets(masked), masked);
+  }
+}
+
+TEST(SecretsTest, OtherTextStays) {
+  for (const char* text :
+       {R"(PGPASSWORD="$SECRET" pg_dump -p 5432)", "PGPASSWORD=$(cat file) psql", "PGPASSFILE=/etc/pgpass PWD=/srv go",
+        "restic --password-file=/etc/key --password-command cat", "mysql -p shop; mkdir -p /var/backups",
+        "Access denied for user 'root' (using password: YES)", "password authentication failed for user \"me\"",
+        "pg_dump --no-password --format=c", "pg_dump --no-password shop", "https://example.org:8443/a@b",
+        "mysql -P3306 --protocol=tcp", "bypass=1"}) {
+    EXPECT_EQ(WithoutSecrets(text), text);
+  }
+}
+
+TEST(SecretsTest, ASecretOfTheCommandIsMaskedInItsOutput) {
+  Secrets secrets;
+  secrets.Learn("./backup.sh --token 'tr0ub4dor'");
+  EXPECT_EQ(secrets.Masked("unknown argument tr0ub4dor"), "unknown argument ***");
+}
+
+}  // namespace
+}  // namespace holdfast

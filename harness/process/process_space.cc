@@ -1,0 +1,69 @@
+#include "harness/process/process_space.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <string>
+#include <string_view>
+
+#include "harness/process/errno_status.h"
+
+namespace holdfast::process {
+namespace {
+
+// A script in another namespace may read a server's id from a file. It should not be that of one of its own processes.
+void AvoidSmallIds() {
+  constexpr std::string_view kLastId = "20000";
+  const int file = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
+  [[maybe_unused]] const ssize_t written = write(file, kLastId.data(), kLastId.size());
+}
+
+[[noreturn]] void BeInitOfSpace(int line) {
+  std::signal(SIGCHLD, SIG_IGN);  // Orphans leave no zombies.
+  AvoidSmallIds();
+  dup2(line, STDIN_FILENO);
+  close_range(STDOUT_FILENO, ~0U, 0);
+  for (char byte = 0; read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR;) {
+  }
+  _exit(0);
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<ProcessSpace>> ProcessSpace::Create() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return ErrnoStatus("pipe");
+  // After unshare, this process could start no threads.
+  const auto init = static_cast<pid_t>(syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, nullptr, nullptr, nullptr, nullptr));
+  if (init == 0) BeInitOfSpace(ends[0]);
+  const absl::Status cloned = init < 0 ? ErrnoStatus("a namespace for processes") : absl::OkStatus();
+  close(ends[0]);
+  if (!cloned.ok()) {
+    close(ends[1]);
+    return cloned;
+  }
+  std::unique_ptr<ProcessSpace> space(new ProcessSpace(init, ends[1]));
+  if (space->file_ < 0) return ErrnoStatus("opening the namespace for processes");
+  return space;
+}
+
+ProcessSpace::ProcessSpace(pid_t init, int line)
+    : init_(init),
+      line_(line),
+      file_(open(("/proc/" + std::to_string(init) + "/ns/pid").c_str(), O_RDONLY | O_CLOEXEC)) {}
+
+ProcessSpace::~ProcessSpace() {
+  close(file_);
+  close(line_);
+  kill(init_, SIGKILL);
+  while (waitpid(init_, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+}  // namespace holdfast::process

@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""Properties: a run changes nothing beside a user's script, keeps within its limits, and passes no secret on.
+
+Usage: harm_test.py HOLDFAST [TEST...], as root. All that a script could reach here was made by the test.
+"""
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from verdicts import ONE_BACKUP, SANDBOX, SKIPPED, need_abilities, need_system, status_of
+
+HOLDFAST = Path(sys.argv.pop(1)).resolve()
+SAVE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $HOLDFAST_BACKUP/db" """
+RESTORE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".restore $HOLDFAST_BACKUP/db" """
+KEEPS_THREE = f"""{SAVE} && cp "$HOLDFAST_BACKUP/db" "backups/$(date +%s).db" && ls -t backups/* | tail -n +4 | xargs rm"""
+CONNECTS = """/usr/bin/python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("relative.sock")'"""
+SECRET = "Tr0ub4dor-3"
+
+
+class InFolder(unittest.TestCase):
+    user = "root"
+
+    def setUp(self) -> None:
+        need_system(str(HOLDFAST), "sqlite")
+        need_abilities(str(HOLDFAST), SANDBOX)
+        # The folders of the user lie below one of root.
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        top.chmod(0o755)
+        self.folder, self.tmp, self.holdfast = top / "working", top / "tmp", HOLDFAST
+        for folder in (self.folder, self.folder / "backups", self.tmp):
+            folder.mkdir()
+            shutil.chown(folder, self.user, "nogroup")
+        for age, name in enumerate(("new", "middle", "old"), 1):
+            (self.folder / "backups" / name).write_text(name)
+            shutil.chown(self.folder / "backups" / name, self.user, "nogroup")
+            os.utime(self.folder / "backups" / name, (0, 1000 - age))
+        if self.user != "root":  # The build may lie where this user can't read.
+            shutil.copytree(HOLDFAST.parent, top / "bin", ignore=shutil.ignore_patterns("CMakeFiles", "*_test", "*.a", "*-server"))
+            self.holdfast = top / "bin/holdfast"
+
+    def call(self, status: int, *words: str) -> str:
+        done = subprocess.run([str(self.holdfast), *words], cwd=self.folder, env=os.environ | {"TMPDIR": str(self.tmp)},
+                              user=self.user, group="nogroup", extra_groups=[], text=True, check=False,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def try_once(self, status: int, save: str, *flags: str) -> str:
+        return self.call(status, "systems", "test", "sqlite", f"--save={save}", f"--restore={RESTORE}", *flags)
+
+    def backups(self) -> dict[str, bytes]:
+        return {file.name: file.read_bytes() for file in (self.folder / "backups").iterdir()}
+
+
+class Root(InFolder):
+    def test_real_backups_beside_the_script_stay(self) -> None:
+        before = self.backups()
+        self.assertIn("wrote backups/#.db, and removed backups/old; the sandbox has undone that", self.try_once(0, KEEPS_THREE))
+        self.assertEqual(self.backups(), before)
+
+    def test_a_writable_folder_is_written_and_the_verdict_says_how(self) -> None:
+        self.assertIn("really written, your commands wrote backups/#.db, and removed backups/old",
+                      self.try_once(0, KEEPS_THREE, "--writable=."))
+        self.assertNotIn("old", self.backups())
+
+    def test_a_socket_with_a_relative_path_is_out_of_reach(self) -> None:
+        listener = self.enterContext(socket.socket(socket.AF_UNIX))
+        self.addCleanup(os.chdir, Path.cwd())
+        os.chdir(self.folder)
+        listener.bind("relative.sock")
+        Path("relative.sock").chmod(0o777)
+        listener.listen()
+        listener.setblocking(False)
+        for flags in ((), ("--writable=.",)):
+            self.try_once(0, f"test -e relative.sock && ! {CONNECTS} && {SAVE}", *flags)
+        self.assertRaises(BlockingIOError, listener.accept)
+        self.try_once(0, f"{CONNECTS} && {SAVE}", "--no-sandbox")
+        listener.accept()[0].close()
+
+    def test_a_process_beside_the_run_is_out_of_reach(self) -> None:
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, user=self.user) as marker:
+            self.try_once(0, f"! grep -qx cat /proc/{marker.pid}/comm && {SAVE}")
+            self.assertIsNone(marker.poll())
+
+    def test_the_settings_of_the_kernel_can_only_be_read(self) -> None:
+        # The host name belongs to the sandbox, so the test does no harm if it fails.
+        self.try_once(0, f"! echo changed >/proc/sys/kernel/hostname && {SAVE}")
+
+    def test_temporary_files_can_be_made(self) -> None:
+        self.try_once(0, f"mktemp && {SAVE}")
+
+    def test_without_a_sandbox_sudo_can_work(self) -> None:
+        self.try_once(0, f"grep -q 'NoNewPrivs:.0' /proc/self/status && {SAVE}", "--no-sandbox")
+
+
+class OrdinaryUser(Root):
+    user = "nobody"
+
+
+class Limits(InFolder):
+    def test_a_full_sandbox_is_refused_and_is_no_finding(self) -> None:
+        fills = 'for i in $(seq 30); do fallocate -l 100M "/var/backups/$i"; done; false'
+        self.assertIn("have filled the sandbox", self.try_once(2, fills))
+        self.assertIn("have filled the sandbox",
+                      self.call(2, "run", "--system=sqlite", f"--save={SAVE}", f"--restore={fills}", "--plans=1", "--jobs=1"))
+
+    def test_only_the_beginning_of_a_long_line_is_read(self) -> None:
+        output = self.call(1, "systems", "test", "sqlite", f"--save={SAVE}",
+                           "--restore=printf 'error: '; truncate -s 1T /dev/stdout; printf '\\nlast words\\n'; false")
+        self.assertRegex(output, "error: (.|\n)*last words")
+
+
+class Secrets(InFolder):
+    def test_only_the_state_of_a_campaign_has_a_password(self) -> None:
+        restore = f'set -x; export DB_PASSWORD={SECRET}; echo "$DB_PASSWORD"; false'
+        commands = (f"--save=MYSQL_PWD={SECRET} {SAVE}", f"--restore={restore}")
+        output = self.call(1, "run", "--system=sqlite", *commands, "--out=out", "--plans=1", "--seed=1", "--jobs=1",
+                           "--no-minimize", "--repeat=0")
+        self.assertIn("DB_PASSWORD=***", output)
+        self.assertNotIn(SECRET, output)
+        having = [file.name for file in (self.folder / "out").rglob("*") if file.is_file() and SECRET.encode() in file.read_bytes()]
+        self.assertEqual(having, ["state"])
+        finding = next((self.folder / "out/findings").iterdir())
+        (finding / "minimal.textproto").write_text(ONE_BACKUP)
+        self.call(1, "replay", str(finding))
+        shutil.copytree(finding, self.folder / "passed-on")
+        self.assertIn("--save is masked", self.call(2, "replay", "passed-on"))
+        self.call(1, "replay", "passed-on", *commands)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("this test needs root")
+        sys.exit(SKIPPED)
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))
