@@ -21,7 +21,8 @@ from verdicts import BACKUP, DISK, SANDBOX, need_abilities, need_system, plan, s
 HOLDFAST = str(Path(sys.argv.pop(1)).resolve())
 SQLITE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 100000'"""
 COMMANDS = {
-    "sqlite": (f'{SQLITE} ".backup $HOLDFAST_BACKUP/db"', '"$HOLDFAST_STOP" && rm "$SQLITE_DATABASE"* && cp "$HOLDFAST_BACKUP/db" "$SQLITE_DATABASE"'),
+    "sqlite": (f'{SQLITE} ".backup $HOLDFAST_BACKUP/db"',
+               '"$HOLDFAST_STOP" && rm "$SQLITE_DATABASE"* && cp "$HOLDFAST_BACKUP/db" "$SQLITE_DATABASE"'),
     "postgres": ('pg_basebackup --checkpoint=fast -D "$HOLDFAST_BACKUP/data"',
                  '"$HOLDFAST_STOP" && rm -r "$PGDATA" && cp -a "$HOLDFAST_BACKUP/data" "$PGDATA"')}
 # A command waits here until the test has stopped a process.
@@ -40,7 +41,8 @@ def descendants(process: int, depth: int = 0) -> Iterator[tuple[int, str]]:
                 yield from descendants(int(child), depth + 1)
 
 
-def run_with_stall(system: str, save: str, restore: str, part: str, seconds: int, is_time: Callable[[Path, set[str]], bool]) -> tuple[int, str]:
+def run_with_stall(system: str, save: str, restore: str, part: str, seconds: int,
+                   is_time: Callable[[Path, set[str]], bool]) -> tuple[int, str]:
     """Stops the part once it runs and the time has come. Returns the exit status and the output, or -1 if it never came to that."""
     with tempfile.TemporaryDirectory() as name, tempfile.TemporaryFile("w+") as output:
         folder = Path(name)

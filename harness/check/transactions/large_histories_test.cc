@@ -2,6 +2,7 @@
 // many timeouts: right ones pass, and one anomaly among them is found.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <random>
 #include <string>
 #include <vector>
@@ -88,6 +89,36 @@ TEST_F(LargeHistoryTest, AStaleReadIsFoundAtTheEndOfALongChain) {
     EXPECT_EQ(FirstAnomaly("serializable"), is_stale ? "G-single" : "none");
     EXPECT_EQ(FirstAnomaly("snapshot-isolation"), is_stale ? "G-single" : "none");
   }
+}
+
+TEST_F(LargeHistoryTest, AnOrderIsFoundIfEachClientsTransactionsStandTogether) {
+  constexpr uint32_t kClients = 10;
+  struct Step {
+    std::string key, value;
+    bool writes;
+  };
+  std::mt19937_64 random(1);
+  std::map<std::string, std::string> values;
+  std::vector<std::vector<std::vector<Step>>> by_client(kClients);
+  for (int i = 0; i < 3'000; ++i) {
+    std::vector<Step>& steps = by_client[random() % kClients].emplace_back();
+    for (int step = 0; step < 3; ++step) {
+      const std::string key = std::to_string(random() % 100);
+      const bool writes = random() % 2 == 0 || !values.contains(key);
+      if (writes) values[key] = std::to_string(3 * i + step);
+      steps.push_back({key, values[key], writes});
+    }
+  }
+  for (uint32_t client = 0; client < kClients; ++client) {
+    for (const std::vector<Step>& steps : by_client[client]) {
+      for (const Step& step : steps) step.writes ? Write(step.key, step.value, true) : Read(step.key, step.value);
+      history_.Add({.session = client});
+    }
+  }
+  const TransactionVerdict verdict =
+      JudgeTransactions(history_, {.level = {Isolation::kSerializable, KeptOrder::kNone}, .search_steps = 1'000'000});
+  EXPECT_TRUE(verdict.passed());
+  EXPECT_FALSE(verdict.is_open);
 }
 
 TEST_F(LargeHistoryTest, ACauseIsFollowedThroughManySessions) {

@@ -56,6 +56,15 @@ void FindCycles(const TransactionHistory& history, const DependencyGraph& graph,
   }
 }
 
+// An order that also keeps the sessions is an order all the same. It is easier to find where the file has one client
+// after the other.
+bool PassesWithSessions(const TransactionHistory& history, TransactionOptions options) {
+  if (options.level.order != KeptOrder::kNone || options.search_steps == 0) return false;
+  options.level.order = KeptOrder::kSession;
+  const TransactionVerdict verdict = JudgeTransactions(history, options);
+  return verdict.passed() && !verdict.is_open && !verdict.stopped;
+}
+
 }  // namespace
 
 TransactionVerdict JudgeTransactions(const TransactionHistory& history, const TransactionOptions& options) {
@@ -79,7 +88,7 @@ TransactionVerdict JudgeTransactions(const TransactionHistory& history, const Tr
           .ambiguous_count = versions.ambiguous_count(),
           .outside_count = versions.outside_reads().size(),
           .stopped = stopped,
-          .is_open = ordering.is_open && findings.count() == 0};
+          .is_open = ordering.is_open && findings.count() == 0 && !PassesWithSessions(history, options)};
 }
 
 }  // namespace holdfast::check

@@ -147,9 +147,11 @@ class FileView {
   // namespace it can't do so with those of other users, and says EOVERFLOW.
   static void CopyFolders(fs::path from, const fs::path& opened, fs::path to) {
     for (const fs::path& name : opened.lexically_relative(from)) {
+      from /= name;
+      to /= name;
       struct stat info {};
-      const mode_t mode = stat((from /= name).c_str(), &info) == 0 ? info.st_mode | S_IRWXU : 0755;
-      if (mkdir((to /= name).c_str(), 0) == 0) chmod(to.c_str(), mode);
+      const mode_t mode = stat(from.c_str(), &info) == 0 ? info.st_mode | S_IRWXU : 0755;
+      if (mkdir(to.c_str(), 0) == 0) chmod(to.c_str(), mode);
     }
   }
 
