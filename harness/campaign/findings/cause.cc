@@ -138,7 +138,8 @@ std::vector<CauseMark> MarksOf(const Finding& finding) {
     SetResembled(ResembledNames(finding), mark);
     if (mark->has_released()) SetResembled(ReleasedResembledNames(finding), mark->mutable_released());
   }
-  if (!finding.first_sign) return marks;
+  // In a plan that could still become smaller, the first sign may be that of another defect.
+  if (!finding.first_sign || !finding.is_minimal) return marks;
   run::Result sign = *finding.first_sign;
   // If the report itself shows from the beginning, nothing else was wrong before it. Another defect may show beside it.
   for (const run::Violation& violation : finding.first_sign->violations()) {
@@ -148,8 +149,8 @@ std::vector<CauseMark> MarksOf(const Finding& finding) {
   plan::Plan until = finding.minimal.plan();
   const int steps = std::min(until.steps_size(), static_cast<int>(finding.first_sign->counters().steps()));
   until.mutable_steps()->DeleteSubrange(steps, until.steps_size() - steps);
-  CauseMark& first = marks.emplace_back(MarkOf(until, finding.is_minimal, *finding.first_sign));
-  first.set_is_first_sign(finding.is_minimal);
+  CauseMark& first = marks.emplace_back(MarkOf(until, /*is_minimal=*/true, *finding.first_sign));
+  first.set_is_first_sign(true);
   return marks;
 }
 

@@ -170,6 +170,9 @@ TEST(CauseTest, AFindingIsAlsoKnownByWhatWasWrongFirst) {
   ASSERT_EQ(marks.size(), 2u);
   EXPECT_FALSE(SameCause(marks[0], MarkOf(missing_row)));
   EXPECT_TRUE(SameCause(marks[1], MarkOf(missing_row))) << "the delete came after the row was lost";
+  finding.is_minimal = false;
+  EXPECT_EQ(MarksOf(finding).size(), 1u) << "a large plan may meet two defects";
+  finding.is_minimal = true;
   finding.result = ResultOf(missing_row);
   EXPECT_EQ(MarksOf(finding).size(), 1u) << "the report itself showed first";
 }
