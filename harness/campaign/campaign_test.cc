@@ -148,19 +148,27 @@ TEST_F(CampaignTest, WhereRunsTakeLongFindingsWaitUntilTheNewPlansHaveRun) {
   EXPECT_LT(failures.size(), failed);
 }
 
-TEST_F(CampaignTest, ADefectThatIsReportedInSeveralFormsIsOneCause) {
-  // Judges see that no replica has the snapshot, that not all have it, or that a restore does not find it.
+std::set<std::string> CodesOf(const Campaign& campaign) {
+  std::set<std::string> codes;
+  for (const Cause& cause : campaign.causes()) codes.insert(cause.code());
+  return codes;
+}
+
+TEST_F(CampaignTest, EachCodeOfADefectIsACauseOfItsOwn) {
+  // From outside, nothing tells that a cluster that does not come to rest has the same defect as a missing snapshot.
   const Campaign campaign = Run(Folder("a"), SettingsOf(7, 60, {"complete-on-first-tablet"}));
-  ASSERT_EQ(campaign.causes_size(), 1) << campaign.DebugString();
+  const std::set<std::string> codes = {"liveness.not-idle", "snapshots.nowhere"};
+  ASSERT_TRUE(std::ranges::includes(CodesOf(campaign), codes)) << campaign.DebugString();
   EXPECT_GT(campaign.causes(0).times_seen(), 3u);
 }
 
-TEST_F(CampaignTest, ThreeDefectsAreThreeCausesThoughOneJudgeReportsTwoOfThem) {
+TEST_F(CampaignTest, ThreeDefectsHaveTheirOwnCausesThoughOneJudgeReportsTwoOfThem) {
   // A plan ends with its first violation. Among those of this seed, each defect is the first one to show at least once.
   const Campaign campaign =
       Run(Folder("a"),
           SettingsOf(5, 50, {"request-table-not-in-snapshot", "complete-on-first-tablet", "missing-file-skipped"}));
-  EXPECT_EQ(campaign.causes_size(), 3) << campaign.DebugString();
+  const std::set<std::string> codes = {"ledger.memory-differs", "ledger.snapshot-unreadable", "snapshots.nowhere"};
+  EXPECT_TRUE(std::ranges::includes(CodesOf(campaign), codes)) << campaign.DebugString();
 }
 
 TEST_F(CampaignTest, AResumedCampaignComesToTheSameAsOneThatRanThrough) {
