@@ -11,7 +11,7 @@ using Type = EdnValue::Type;
 
 constexpr size_t kUsualItems = 3;  // of a step of a transaction
 
-// What a byte can be a part of.
+// These bits say which kinds of tokens may contain a byte.
 constexpr uint8_t kDigit = 1, kOfWord = 2, kOfString = 4, kGap = 8, kBracket = 16;
 
 constexpr std::array<uint8_t, 256> kUses = [] {

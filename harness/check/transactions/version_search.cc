@@ -96,7 +96,7 @@ class VersionSearch {
     uint32_t begun_at = kNone;  // position in `done_`
     RunId after = kNone;        // the run of its key that began before it
     uint32_t assumption = kNone;
-    // So many of its readers are known to be done, if nothing was taken back since.
+    // The first `readers_done` readers of the run are done. That holds while `as_of` equals `takebacks_`.
     uint32_t readers_done = 0;
     uint32_t as_of = 0;
   };

@@ -1,5 +1,5 @@
-// What a user's command has printed, read within limits: the first 4 MiB and the last MiB of a file, and the first
-// 4,096 bytes of each line.
+// This class reads what a user's command has printed. It takes only the first 4 MiB and the last MiB of a file, and the
+// first 4,096 bytes of each line.
 
 #ifndef HARNESS_DRIVER_SANDBOX_COMMAND_OUTPUT_H_
 #define HARNESS_DRIVER_SANDBOX_COMMAND_OUTPUT_H_

@@ -1,4 +1,4 @@
-// What a user's commands have done to the files of a folder, as sentences for the verdict.
+// These functions tell the verdict what a user's commands have done to the files of a folder.
 
 #ifndef HARNESS_DRIVER_SANDBOX_FOLDER_CHANGES_H_
 #define HARNESS_DRIVER_SANDBOX_FOLDER_CHANGES_H_
