@@ -10,6 +10,7 @@ namespace {
 using Type = EdnValue::Type;
 
 constexpr size_t kUsualItems = 3;  // of a step of a transaction
+constexpr ptrdiff_t kShortBytes = 8;
 
 // These bits say which kinds of tokens may contain a byte.
 constexpr uint8_t kDigit = 1, kOfWord = 2, kOfString = 4, kGap = 8, kBracket = 16;
@@ -34,49 +35,51 @@ const char* Skip(const char* at, uint8_t use) {
   return at;
 }
 
-// Most texts are so short that a call of assign would take longer.
-const char* Copy(const char* at, uint8_t use, std::string* text) {
+struct PlainLine {
+  const char* begin;
+  const char* end;
+  int64_t line;
+  int64_t column;  // of `begin`
+  bool is_json;
+};
+
+// Most texts are short. To copy a fixed number of bytes and cut them off takes neither a call nor a loop.
+const char* Copy(const char* at, uint8_t use, const PlainLine& line, std::string* text) {
   const char* const end = Skip(at, use);
-  const auto size = static_cast<size_t>(end - at);
-  if (size < text->size()) text->erase(size);
-  const char* const middle = at + text->size();
-  for (char* to = text->data(); at != middle;) *to++ = *at++;
-  while (at != end) text->push_back(*at++);
+  if (end - at > kShortBytes || line.end - at < kShortBytes) {
+    text->assign(at, end);
+  } else {
+    *text = std::string(at, kShortBytes);
+    text->erase(static_cast<size_t>(end - at));
+  }
   return end;
 }
 
-const char* PlainScalar(const char* at, bool is_json, EdnValue* value) {
+const char* PlainScalar(const char* at, const PlainLine& line, EdnValue* value) {
   value->items.clear();
   std::string& text = value->text;
   if (Is(*at, kDigit)) {
     if (at[0] == '0' && Is(at[1], kDigit)) return nullptr;
     value->type = Type::kNumber;
-    at = Copy(at, kDigit, &text);
+    at = Copy(at, kDigit, line, &text);
   } else if (*at == ':') {
     if (at[1] == ':' || !Is(at[1], kOfWord)) return nullptr;
     value->type = Type::kKeyword;
-    at = Copy(at + 1, kOfWord, &text);
+    at = Copy(at + 1, kOfWord, line, &text);
   } else if (*at == '"') {
     value->type = Type::kString;
-    at = Copy(at + 1, kOfString, &text);
+    at = Copy(at + 1, kOfString, line, &text);
     return *at == '"' ? at + 1 : nullptr;
   } else {
     const std::string_view word(at, Skip(at, kOfWord));
-    const bool is_nil = is_json ? word == "null" : word == "nil";
+    const bool is_nil = line.is_json ? word == "null" : word == "nil";
     if (!is_nil && word != "true" && word != "false") return nullptr;
     value->type = is_nil ? Type::kNil : Type::kSymbol;
-    Copy(at, is_nil ? 0 : kOfWord, &text);
+    Copy(at, is_nil ? 0 : kOfWord, line, &text);
     at += word.size();
   }
   return Is(*at, kGap | kBracket) ? at : nullptr;
 }
-
-struct PlainLine {
-  const char* begin;
-  int64_t line;
-  int64_t column;  // of `begin`
-  bool is_json;
-};
 
 // The compiler would otherwise call the methods of strings and vectors, for each byte and item.
 [[gnu::flatten]] const char* PlainCollection(const char* at, const PlainLine& line, int depth, EdnValue* value) {
@@ -93,7 +96,7 @@ struct PlainLine {
     EdnValue& item = count < old_count ? items[count] : items.emplace_back();
     item.line = line.line;
     item.column = line.column + (at - line.begin);
-    at = Is(*at, kBracket) ? PlainCollection(at, line, depth + 1, &item) : PlainScalar(at, line.is_json, &item);
+    at = Is(*at, kBracket) ? PlainCollection(at, line, depth + 1, &item) : PlainScalar(at, line, &item);
     if (at == nullptr || (has_colons && count % 2 == 0 && *at++ != ':')) return nullptr;
   }
   if (is_map && count % 2 != 0) return nullptr;
@@ -105,8 +108,8 @@ struct PlainLine {
 
 size_t ReadPlainCollection(std::string_view text, Syntax syntax, int64_t line, int64_t column, int depth,
                            EdnValue* value) {
-  const char* const end =
-      PlainCollection(text.data(), {text.data(), line, column, syntax == Syntax::kJson}, depth, value);
+  const PlainLine plain = {text.data(), text.data() + text.size(), line, column, syntax == Syntax::kJson};
+  const char* const end = PlainCollection(text.data(), plain, depth, value);
   return end == nullptr ? 0 : static_cast<size_t>(end - text.data());
 }
 

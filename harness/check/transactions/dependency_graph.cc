@@ -102,8 +102,9 @@ void DependencyGraph::SortTicks() {
       moments.push_back({transaction.end, {id, Tick::What::kEnds}});
     }
   }
-  // At one reading of the clock, whoever begins comes first: equal times order nothing.
-  std::ranges::sort(moments, [](const Moment& a, const Moment& b) {
+  // At one reading of the clock, whoever begins comes first: equal times order nothing. The moments are nearly in order
+  // already, which suits a merge sort.
+  std::ranges::stable_sort(moments, [](const Moment& a, const Moment& b) {
     return std::pair(a.time, a.tick.what) < std::pair(b.time, b.tick.what);
   });
   clock_begin_ = node_count_;
