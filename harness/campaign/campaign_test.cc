@@ -189,6 +189,20 @@ TEST_F(CampaignTest, AResumedCampaignComesToTheSameAsOneThatRanThrough) {
   EXPECT_EQ(CountsOf(rest), CountsOf(whole));
 }
 
+TEST_F(CampaignTest, AResumedCampaignNamesTheBuildThatRunsNowAndTheOneBefore) {
+  const Campaign first = Run(Folder("a"), SettingsOf(7, 1, {}));
+  {
+    const auto folder = CampaignFolder::Open(Folder("a"), {}).value();
+    StoredCampaign state = folder->stored();
+    state.mutable_campaign()->mutable_build()->set_commit("an-older-one");
+    ASSERT_TRUE(folder->Save(state).ok());
+  }
+  const Campaign rest = Run(Folder("a"), SettingsOf(7, 2, {}), DefaultOptions(), /*resume=*/true);
+  EXPECT_EQ(rest.build().commit(), first.build().commit());
+  EXPECT_THAT(rest.notes(), ::testing::Contains(HasSubstr("an-older-one")));
+  EXPECT_THAT(rest.notes(), ::testing::Contains(HasSubstr("kept no flags such as --jobs")));
+}
+
 TEST_F(CampaignTest, TheNextCampaignKnowsWhatIsStillThereAndWhatIsGone) {
   const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {"metadata-not-synced"}));
   ASSERT_EQ(first.causes_size(), 1);
@@ -251,6 +265,23 @@ TEST_F(CampaignTest, MergedShardsComeToTheSameAsTheirSeedsAlone) {
   EXPECT_EQ(merged->causes(0).times_seen(), seen);
   EXPECT_TRUE(fs::exists(Folder("merged") + "/" + merged->causes(0).folder() + "/history.jsonl"));
   EXPECT_THAT(std::string(ReadParts({folders[0], folders[0]}).status().message()), HasSubstr("count twice"));
+}
+
+TEST_F(CampaignTest, AMergeOfAPartThatWasStoppedIsNoPass) {
+  Options stopped = DefaultOptions();
+  uint64_t done = 0;
+  stopped.on_progress = [&done](const Progress::State& state) { done = state.done; };
+  stopped.should_stop = [&done] { return done >= 1; };
+  Run(Folder("stopped"), SettingsOf(1, 3, {}), stopped);
+  Run(Folder("whole"), SettingsOf(2, 3, {}));
+  const auto verdict_of_merge = [this] {
+    const auto out = CampaignFolder::Open(Folder("merged"), {}).value();
+    const auto parts = ReadParts({Folder("stopped"), Folder("whole")}).value();
+    return MergeCampaigns(parts, KnownCauses(), out.get()).value().verdict();
+  };
+  EXPECT_EQ(verdict_of_merge(), Campaign::INCONCLUSIVE);
+  Run(Folder("stopped"), {}, DefaultOptions(), /*resume=*/true);
+  EXPECT_EQ(verdict_of_merge(), Campaign::PASS);
 }
 
 TEST_F(CampaignTest, APassingFolderKeepsNothingButFindings) {

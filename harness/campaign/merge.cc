@@ -84,6 +84,7 @@ void AddPartOf(const CampaignPart& part, StoredCampaign* merged) {
     campaign->add_notes(absl::StrCat(part.folder, ": ", note));
   }
   if (!part.state.ended()) campaign->add_notes(absl::StrCat(part.folder, " did not reach its end"));
+  if (!part.state.ended() || !result.interrupted().empty()) campaign->set_interrupted("a part did not reach its end");
   JoinCanary(result, campaign);
   AddTally(part.state.tally(), merged->mutable_tally());
   merged->mutable_pending()->MergeFrom(part.state.pending());
