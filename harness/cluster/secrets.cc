@@ -113,10 +113,4 @@ std::string Secrets::Masked(std::string_view text) const {
   return absl::StrReplaceAll(masked, replacements);
 }
 
-std::string WithoutSecrets(std::string_view text) {
-  Secrets secrets;
-  secrets.Learn(text);
-  return secrets.Masked(text);
-}
-
 }  // namespace holdfast

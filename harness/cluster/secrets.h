@@ -26,9 +26,6 @@ class Secrets {
   std::set<std::string> known_;
 };
 
-// Masks a text that stands for itself.
-std::string WithoutSecrets(std::string_view text);
-
 }  // namespace holdfast
 
 #endif  // HARNESS_CLUSTER_SECRETS_H_

@@ -9,6 +9,12 @@
 namespace holdfast {
 namespace {
 
+std::string WithoutSecrets(const std::string& text) {
+  Secrets secrets;
+  secrets.Learn(text);
+  return secrets.Masked(text);
+}
+
 TEST(SecretsTest, WhatIsRecognisablyASecretIsMasked) {
   const std::vector<std::pair<std::string, std::string>> texts = {
       {"PGPASSWORD=hunter2 pg_dump shop", "PGPASSWORD=*** pg_dump shop"},

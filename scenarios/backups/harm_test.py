@@ -132,6 +132,11 @@ class Secrets(InFolder):
         self.assertIn("--save is masked", self.call(2, "replay", "passed-on"))
         self.call(1, "replay", "passed-on", *commands)
 
+    def test_a_password_where_a_long_line_is_cut_is_masked(self) -> None:
+        (self.folder / "line").write_text(f"{'.' * 4075} https://me:{SECRET}@example.org/{'.' * 5000}\n")
+        output = self.call(1, "systems", "test", "sqlite", f"--save={SAVE}", "--restore=cat line; false")
+        self.assertIn("https://me:***@", output)
+
 
 if __name__ == "__main__":
     if os.geteuid() != 0:

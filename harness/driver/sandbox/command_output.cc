@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <fstream>
+#include <string_view>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -27,7 +28,15 @@ std::string PartOfFile(std::ifstream* file, std::streamoff begin, std::streamoff
   return text;
 }
 
-std::vector<std::string> LinesOfFile(const std::string& path) {
+// A long line is masked before it is cut, since half of a secret can't be recognised.
+std::string BeginningOfLine(std::string_view line, Secrets* secrets) {
+  if (line.size() <= kLineBytesRead) return std::string(line);
+  line = line.substr(0, 2 * kLineBytesRead);
+  secrets->Learn(line);
+  return secrets->Masked(line).substr(0, kLineBytesRead);
+}
+
+std::vector<std::string> LinesOfFile(const std::string& path, Secrets* secrets) {
   std::ifstream file(path, std::ios::binary | std::ios::ate);
   const std::streamoff size = std::max<std::streamoff>(0, file.tellg());
   const bool is_whole = size <= kHeadBytesRead + kTailBytesRead;
@@ -37,13 +46,13 @@ std::vector<std::string> LinesOfFile(const std::string& path) {
     text += tail.substr(std::min(tail.find('\n'), tail.size()));
   }
   std::vector<std::string> lines;
-  for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipWhitespace())) {
-    lines.emplace_back(absl::StripAsciiWhitespace(line).substr(0, kLineBytesRead));
+  for (absl::string_view line : absl::StrSplit(text, '\n', absl::SkipWhitespace())) {
+    line = absl::StripAsciiWhitespace(line);
+    lines.push_back(BeginningOfLine({line.data(), line.size()}, secrets));
   }
   return lines;
 }
 
-// Lines are masked before they are cut, since half of a secret can't be recognised.
 std::string EndOfLines(const std::vector<std::string>& lines, const Secrets& secrets) {
   auto first = lines.end();
   for (size_t bytes = 0; first != lines.begin() && bytes < kOutputBytesShown;) bytes += (--first)->size() + 1;
@@ -62,7 +71,7 @@ bool LooksLikeError(const std::string& line) {
 }  // namespace
 
 CommandOutput::CommandOutput(const std::string& message_file, const std::string& answer_file, Secrets* secrets)
-    : messages_(LinesOfFile(message_file)), answer_(LinesOfFile(answer_file)), secrets_(*secrets) {
+    : messages_(LinesOfFile(message_file, secrets)), answer_(LinesOfFile(answer_file, secrets)), secrets_(*secrets) {
   for (const auto* lines : {&messages_, &answer_}) secrets->Learn(absl::StrJoin(*lines, "\n"));
 }
 

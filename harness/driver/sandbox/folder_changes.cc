@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "harness/history/utf8.h"
+#include "re2/re2.h"
 
 namespace holdfast::driver {
 namespace {
@@ -30,14 +31,12 @@ bool IsOfHoldfast(const fs::path& folder) {
          fs::exists(folder / "campaign.json", error) || fs::exists(folder / "verdict.json", error);
 }
 
-std::string WithoutDates(const std::string& name) {
-  if (std::ranges::count_if(name, absl::ascii_isdigit) < kDigitsOfADate) return name;
-  std::string plain;
-  for (const char c : name) {
-    const bool is_digit = absl::ascii_isdigit(static_cast<unsigned char>(c));
-    if (!is_digit || !plain.ends_with('#')) plain += is_digit ? '#' : c;
+std::string WithoutDates(std::string name) {
+  if (std::ranges::count_if(name, absl::ascii_isdigit) >= kDigitsOfADate) {
+    static const RE2 kNumber("[0-9]+", RE2::Latin1);
+    RE2::GlobalReplace(&name, kNumber, "#");
   }
-  return plain;
+  return name;
 }
 
 std::string FileNames(const std::set<std::string>& names) {
