@@ -10,7 +10,7 @@ namespace {
 using Type = EdnValue::Type;
 
 constexpr size_t kUsualItems = 3;  // of a step of a transaction
-constexpr ptrdiff_t kShortBytes = 8;
+constexpr ptrdiff_t kBytesAtOnce = 8;
 
 // These bits say which kinds of tokens may contain a byte.
 constexpr uint8_t kDigit = 1, kOfWord = 2, kOfString = 4, kGap = 8, kBracket = 16;
@@ -46,10 +46,10 @@ struct PlainLine {
 // Most texts are short. To copy a fixed number of bytes and cut them off takes neither a call nor a loop.
 const char* Copy(const char* at, uint8_t use, const PlainLine& line, std::string* text) {
   const char* const end = Skip(at, use);
-  if (end - at > kShortBytes || line.end - at < kShortBytes) {
+  if (end - at > kBytesAtOnce || line.end - at < kBytesAtOnce) {
     text->assign(at, end);
   } else {
-    *text = std::string(at, kShortBytes);
+    *text = std::string(at, kBytesAtOnce);
     text->erase(static_cast<size_t>(end - at));
   }
   return end;
