@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "re2/re2.h"
 
 namespace holdfast {
@@ -18,26 +19,42 @@ constexpr size_t kKnownSecretsMax = 256;
 constexpr size_t kTellingBytesMin = 6;
 constexpr size_t kPlainWordBytesMax = 11;
 
-// The first group of each pattern is the secret.
-const std::deque<RE2>& SecretPatterns() {
+struct SecretPattern {
+  SecretPattern(const std::string& text, bool is_for_traces)
+      : pattern(text, RE2::Latin1), is_for_traces(is_for_traces) {}  // The output of a program need not be UTF-8.
+
+  const RE2 pattern;  // Its first group is the secret.
+  const bool is_for_traces;
+};
+
+const std::deque<SecretPattern>& SecretPatterns() {
   // One word of a shell, with its quotes.
   static const std::string word = R"re(((?:'[^'\n]*'|"(?:[^"\\\n]|\\.)*"|\\.|[^\s;&|<>'"`()\\])+))re";
+  // The rest of a word whose quote has opened before, and the rest of one that a trace shows without quotes.
+  static const std::string quoted_rest = R"re(((?:[^'\n]|'\\'')+)')re";
+  static const std::string bare_rest = R"re(([^\s'"]\S*))re";
   static const std::string name =
       R"re((?:[\w.-]*(?:password|passwd|passphrase|secret|token|credentials?|apikey|(?:secret|api|access|account|)re"
-      R"re(private|encryption|encrypt|master|cipher|app)[_-]?key|[_.-]pwd|[_.-]pw|[_-]auth|(?:db|pg|ssh|require|root)pass|)re"
-      R"re([_.-]pass)\d?|pass|pw))re";
+      R"re(private|encryption|encrypt|master|cipher|app)[_-]?key|[_.-]pwd|[_.-]pw|[_-]auth|(?:db|pg|sql|ssh|ftp|mail|)re"
+      R"re(smtp|gpg|zip|require|root|admin|user|backup|[_.-])pass)\d?|pass|pw))re";
   static const std::string same_command = R"re(\b[^\n;|&]*?)re";
+  static const std::string mysql = R"re(\b(?:mysql|maria|xtrabackup|innobackupex|7z)\w*)re";
   static const auto* const patterns = [] {
-    auto* const all = new std::deque<RE2>;
+    auto* const all = new std::deque<SecretPattern>;
     for (const std::string& pattern : {
              R"re((?i)(?:^|[^\w.-]))re" + name + "=" + word,
+             R"re((?i)\b(?:export|env)[ \t]+')re" + name + "=" + quoted_rest,
+             R"re((?i)\b(?:export|env)[ \t]+")re" + name + R"re(=([^"\n]+))re",
              R"re((?i)(?:^|\s)--?)re" + name + R"re([ \t]+)re" + word,
              R"re((?i)(?:^|[^\w.-]))re" + name + R"re([ \t]+=[ \t]*)re" + word,
              R"re((?i)(?:^|[^\w.-]))re" + name + R"re(["']:[ \t]*("[^"\n]*"|'[^'\n]*'))re",
              R"re((?im)^[ \t]*)re" + name + R"re(:[ \t]+(\S+)[ \t]*$)re",
              std::string(R"re((?i)\b(?:password|identified(?: with \w+)? by)[ (]+('[^'\n]*'))re"),
              std::string(R"re(\w://[^\s/:@]*:([^\s/]+)@)re"),
-             R"re(\b(?:mysql|mariadb|mariabackup|xtrabackup|7z))re" + same_command + R"re(\s-p)re" + word,
+             std::string(R"re(\w://[^\s/:@\[]*:(\d*[^\s\d/]\S*)@)re"),
+             mysql + same_command + R"re(\s-p)re" + word,
+             mysql + same_command + R"re(\s'-p)re" + quoted_rest,
+             mysql + same_command + R"re(\s"-p([^"\n]+))re",
              R"re(\b(?:mongo\w*|mydumper|myloader|sshpass))re" + same_command + R"re(\s-p[ \t]*)re" + word,
              R"re(\b(?:redis|valkey)-cli)re" + same_command + R"re(\s-a[ \t]+)re" + word,
              R"re(\bopenssl)re" + same_command + R"re(\s-[kK][ \t]+)re" + word,
@@ -48,8 +65,14 @@ const std::deque<RE2>& SecretPatterns() {
              std::string(R"re((?:hooks\.slack\.com/services/|discord\.com/api/webhooks/|[?&]sig=)([\w/%+=-]+))re"),
              std::string(R"re((?s)-----BEGIN [A-Z ]*PRIVATE KEY-----(.+?)(?:-----END|$))re"),
          }) {
-      // The output of a program need not be UTF-8.
-      all->emplace_back(pattern, RE2::Latin1);
+      all->emplace_back(pattern, /*is_for_traces=*/false);
+    }
+    for (const std::string& pattern : {
+             R"re((?i)\s')re" + name + "=" + quoted_rest,
+             R"re((?i)\s)re" + name + "=" + bare_rest,
+             mysql + R"re([^\n]*?\s-p)re" + bare_rest,
+         }) {
+      all->emplace_back(pattern, /*is_for_traces=*/true);
     }
     return all;
   }();
@@ -64,20 +87,25 @@ bool IsNoSecret(std::string_view value) {
   return RE2::FullMatch(text, kReference) && !RE2::FullMatch(text, kLiteral);
 }
 
-// Returns the secrets as parts of the text, in their order. They may overlap.
+// Returns whether the place is in a line that `set -x` has printed. There, no character has a meaning for the shell.
+bool IsInTrace(std::string_view text, size_t place) { return text[text.rfind('\n', place) + 1] == '+'; }
+
+// Returns the secrets as parts of the text. They may overlap.
 std::vector<std::string_view> FindSecrets(std::string_view text) {
   static const RE2 kSwitch(R"re(^\s?--(?:no|skip|ask|insecure-no)-[\w-]+\s)re", RE2::Latin1);  // It takes no value.
   const re2::StringPiece whole(text.data(), text.size());
   std::vector<std::string_view> found;
-  for (const RE2& pattern : SecretPatterns()) {
+  for (const auto& [pattern, is_for_traces] : SecretPatterns()) {
     std::array<re2::StringPiece, 2> match;
     for (size_t from = 0; pattern.Match(whole, from, whole.size(), RE2::UNANCHORED, match.data(), match.size());) {
       const std::string_view secret(match[1].data(), match[1].size());
-      if (!IsNoSecret(secret) && !RE2::PartialMatch(match[0], kSwitch)) found.push_back(secret);
-      from = static_cast<size_t>(secret.data() - text.data()) + secret.size();
+      const auto begin = static_cast<size_t>(secret.data() - text.data());
+      const bool is_secret =
+          is_for_traces ? IsInTrace(text, begin) : !IsNoSecret(secret) && !RE2::PartialMatch(match[0], kSwitch);
+      if (is_secret && !secret.starts_with(kSecretMask)) found.push_back(secret);
+      from = begin + secret.size();
     }
   }
-  std::ranges::sort(found, {}, [](std::string_view secret) { return secret.data(); });
   return found;
 }
 
@@ -98,19 +126,29 @@ void Secrets::Learn(std::string_view text) {
   }
 }
 
+void Secrets::LearnVariables(const char* const* variables) {
+  for (; *variables != nullptr; ++variables) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(*variables, absl::MaxSplits('=', 1));
+    Learn(absl::StrCat(parts.first, "='", parts.second, "'"));
+  }
+}
+
 std::string Secrets::Masked(std::string_view text) const {
+  std::vector<std::string_view> found = FindSecrets(text);
+  for (const std::string& secret : known_) {
+    for (size_t at = text.find(secret); at != std::string_view::npos; at = text.find(secret, at + secret.size())) {
+      found.push_back(text.substr(at, secret.size()));
+    }
+  }
+  std::ranges::sort(found, {}, [](std::string_view secret) { return secret.data(); });
   std::string masked;
   size_t done = 0;
-  for (const std::string_view secret : FindSecrets(text)) {
+  for (const std::string_view secret : found) {
     const auto begin = static_cast<size_t>(secret.data() - text.data());
     if (begin >= done) masked.append(text.substr(done, begin - done)).append(kSecretMask);
     done = std::max(done, begin + secret.size());
   }
-  masked.append(text.substr(done));
-  std::vector<std::pair<std::string, std::string>> replacements;
-  replacements.reserve(known_.size());
-  for (const std::string& secret : known_) replacements.emplace_back(secret, kSecretMask);
-  return absl::StrReplaceAll(masked, replacements);
+  return masked.append(text.substr(done));
 }
 
 }  // namespace holdfast

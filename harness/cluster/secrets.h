@@ -19,6 +19,8 @@ class Secrets {
  public:
   // Remembers the secrets that can be recognised in the text.
   void Learn(std::string_view text);
+  // The same for an environment, as `environ` has it.
+  void LearnVariables(const char* const* variables);
   // Returns the text with kSecretMask in place of each secret. A masked text stays as it is.
   std::string Masked(std::string_view text) const;
 

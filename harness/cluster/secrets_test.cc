@@ -35,6 +35,15 @@ TEST(SecretsTest, WhatIsRecognisablyASecretIsMasked) {
       {"repo1-cipher-pass = abc\n\xff", "repo1-cipher-pass = ***\n\xff"},
       {"key AKIAABCDEFGHIJKLMNOP is wrong", "key *** is wrong"},
       {"+ TOKEN=s3cr3t-x\n+ echo s3cr3t-x", "+ TOKEN=***\n+ echo ***"},
+      {R"(export "TOKEN=a b"; env 'PW=c d' go)", R"(export "TOKEN=***"; env 'PW=***' go)"},
+      {"mysqldump -uroot -pabc shop", "mysqldump -uroot -p*** shop"},
+      {"MYSQLPASS=abc 7za a \"-pa b\" x", "MYSQLPASS=*** 7za a \"-p***\" x"},
+      {"pg_dump postgres://me:1a/b@host/db", "pg_dump postgres://me:***@host/db"},
+      {R"(+ export 'PGPASSWORD=$p&s s;'\''x' A=1)", "+ export 'PGPASSWORD=***' A=1"},
+      {"go\n++ restic '--password=a;b c' backup", "go\n++ restic '--password=***' backup"},
+      {"+ mysqldump '-pa!b' shop", "+ mysqldump '-p***' shop"},
+      {"+ DB_PASS=a&b mysql -pa;b shop", "+ DB_PASS=*** mysql -p*** shop"},
+      {"sh -c 'PGPASSWORD=abc pg_dump shop'", "sh -c 'PGPASSWORD=*** pg_dump shop'"},
       {"PGPASSWORD=postgres pg_dump postgres", "PGPASSWORD=*** pg_dump postgres"}};
   for (const auto& [text, masked] : texts) {
     EXPECT_EQ(WithoutSecrets(text), masked);
@@ -51,6 +60,13 @@ TEST(SecretsTest, OtherTextStays) {
         "mysql -P3306 --protocol=tcp", "bypass=1"}) {
     EXPECT_EQ(WithoutSecrets(text), text);
   }
+}
+
+TEST(SecretsTest, ASecretOfTheEnvironmentIsMaskedWholeWhereAPatternSeesAPartOfIt) {
+  const std::vector<const char*> variables = {"HOME=/home/me1", "DB_PASSWORD=p&ss;x1", nullptr};
+  Secrets secrets;
+  secrets.LearnVariables(variables.data());
+  EXPECT_EQ(secrets.Masked("/home/me1/go p&ss;x1 password=p&ss;x1"), "/home/me1/go *** password=***");
 }
 
 TEST(SecretsTest, ASecretOfTheCommandIsMaskedInItsOutput) {

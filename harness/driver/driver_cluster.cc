@@ -103,6 +103,7 @@ absl::Status DriverCluster::Health() const {
   health.Update(system_->channel().health());
   health.Update(workloads_.health());
   health.Update(system_->nodes().disks().Health());
+  if (system_->user_backup() != nullptr) health.Update(system_->user_backup()->details().health);
   return health;
 }
 
@@ -110,12 +111,16 @@ std::optional<int64_t> DriverCluster::UnixUsAt(int64_t time_us) const {
   return absl::ToUnixMicros(absl::Now()) - (NowUs() - time_us) / loop_.speed();
 }
 
+std::string DriverCluster::WithoutUserSecrets(const std::string& log) const {
+  return system_->user_backup() == nullptr ? log : system_->user_backup()->secrets().Masked(log);
+}
+
 std::string DriverCluster::LogEnds() const {
   std::string text = LogEnd("the driver", system_->guard().directory() + "/driver.log");
   for (uint32_t node = 1; node <= system_->nodes().size(); ++node) {
     text += LogEnd(absl::StrCat("node ", node), system_->nodes().log_file(node));
   }
-  return text;
+  return WithoutUserSecrets(text);
 }
 
 std::string DriverCluster::KeepEvidence(const Evidence& evidence) {
@@ -142,10 +147,10 @@ void DriverCluster::NoticeEnds() {
       continue;
     }
     if (system_->nodes().disks().HasFailed(node)) {
-      observer_->OnDiskStop(node, system_->nodes().LastLogLine(node));
+      observer_->OnDiskStop(node, WithoutUserSecrets(system_->nodes().LastLogLine(node)));
       continue;
     }
-    const std::string log = system_->nodes().LastLogLine(node);
+    const std::string log = WithoutUserSecrets(system_->nodes().LastLogLine(node));
     observer_->OnViolation({"node.server-ended",
                             {{"node", node}, {"signal", end->signal}, {"ending", end->Text()}, {"log", log}},
                             {"the last line of its log: " + log}});

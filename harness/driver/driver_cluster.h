@@ -99,6 +99,7 @@ class DriverCluster final : public Cluster, public Network, public Watches, publ
   bool HasSnapshots() const { return system_->description().snapshot().of() != Description::Snapshots::none; }
   absl::Status ApplyCuts();
   absl::Status LosePower(uint32_t node, uint64_t salt);
+  std::string WithoutUserSecrets(const std::string& log) const;
   void NoticeEnds();
   // Some servers refuse all work after an error of their disk. An operator restarts them once it works again.
   void RestartAfterDiskError(uint32_t node);

@@ -18,5 +18,6 @@ holdfast:
   artifacts:
     when: always
     paths: [holdfast-out]
+    exclude: [holdfast-out/state]  # It has the commands with their secrets.
     reports:
       junit: holdfast-out/junit.xml

@@ -243,8 +243,8 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
   seen.transactions = writer_.committed();
   seen.is_in_doubt = writer_.is_in_doubt();
   if (status.ok()) return status;
-  return absl::UnavailableError(absl::StrCat("the original database does not serve after a backup: ", status.message(),
-                                             "; ", period->command.ending));
+  return absl::UnavailableError(system_.user_backup()->secrets().Masked(absl::StrCat(
+      "the original database does not serve after a backup: ", status.message(), "; ", period->command.ending)));
 }
 
 }  // namespace holdfast::driver

@@ -20,6 +20,7 @@ constexpr std::streamoff kHeadBytesRead = 4 << 20;
 constexpr std::streamoff kTailBytesRead = 1 << 20;
 constexpr size_t kLineBytesRead = 4'096;
 constexpr size_t kOutputBytesShown = 2'000;
+constexpr size_t kOutputBytesMasked = 16'000;  // The beginning of a private key tells what it is.
 constexpr size_t kComplaintBytesMax = 240;
 
 std::string PartOfFile(std::ifstream* file, std::streamoff begin, std::streamoff end) {
@@ -55,7 +56,7 @@ std::vector<std::string> LinesOfFile(const std::string& path, Secrets* secrets) 
 
 std::string EndOfLines(const std::vector<std::string>& lines, const Secrets& secrets) {
   auto first = lines.end();
-  for (size_t bytes = 0; first != lines.begin() && bytes < kOutputBytesShown;) bytes += (--first)->size() + 1;
+  for (size_t bytes = 0; first != lines.begin() && bytes < kOutputBytesMasked;) bytes += (--first)->size() + 1;
   std::string text = secrets.Masked(absl::StrJoin(first, lines.end(), "\n"));
   const bool is_cut = first != lines.begin() || text.size() > kOutputBytesShown;
   text.erase(0, text.size() - std::min(text.size(), kOutputBytesShown));
