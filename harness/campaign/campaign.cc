@@ -199,8 +199,6 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
     TellProgress("open causes", plan, ids.size());
     const auto cause = std::ranges::find(*state_.mutable_causes(), ids[plan],
                                          [](const StoredCause& stored) { return stored.cause().id(); });
-    // The findings of other plans may have shown that it is the same as another one.
-    if (cause == state_.mutable_causes()->end()) return false;
     const run::Result& result = report.result();
     if (result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN) return true;
     if (!IsFailure(result)) {
@@ -239,7 +237,12 @@ absl::Status RunningCampaign::RunRegressions(const std::vector<NamedPlan>& plans
     const run::Result& result = report.result();
     const std::string name = absl::StrCat("regression ", plans[plan].name);
     if (result.verdict() == run::Result::BROKEN) {
-      Note(absl::StrCat(name, ": ", result.harness_error()));
+      if (result.is_past_limit()) broken_ = ErrorOf(result);
+      // Unlike a random plan, no other one takes its place.
+      TrialReport undecided;
+      undecided.mutable_result()->set_verdict(run::Result::UNKNOWN);
+      undecided.mutable_result()->add_notes(absl::StrCat(name, ": ", result.harness_error()));
+      AddReport({.profile = kRegressions, .number = plan}, undecided, state_.mutable_tally());
       return false;
     }
     AddReport({.profile = kRegressions, .number = plan}, report, state_.mutable_tally());
@@ -382,7 +385,7 @@ bool RunningCampaign::CountAlike(const PendingFinding& pending) {
   PendingFinding* last = nullptr;
   int waiting = 0;
   for (PendingFinding& other : *state_.mutable_pending()) {
-    if (!SameReport(MarksOf(AsFound(pending)).front(), MarksOf(AsFound(other)).front())) continue;
+    if (!SameCause(MarkOf(AsFound(pending)), MarkOf(AsFound(other)))) continue;
     ++waiting;
     last = &other;
   }
@@ -423,7 +426,7 @@ void RunningCampaign::SettlePending() {
 }
 
 void RunningCampaign::Settle(const PendingFinding& pending) {
-  StoredCause* same = FindReport(MarksOf(AsFound(pending)).front(), &state_);
+  StoredCause* same = FindReport(MarkOf(AsFound(pending)), &state_);
   if (same != nullptr) {
     same->set_reports(same->reports() + 1);
     // A regression plan stands for a defect of its own.
@@ -442,15 +445,17 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
 }
 
 // A report can have a second cause that hides behind the first. So some of the findings that look alike are made small
-// too: the second, the fourth, the eighth and so on.
+// too: the second, the fourth, the eighth and so on. Behind a known cause, nobody would see it, so there it is each
+// one.
 bool RunningCampaign::IsWorthInvestigating(const StoredCause& same_report) const {
   const uint64_t reports = same_report.reports();
-  return (reports & (reports - 1)) == 0 && state_.findings_ms() * kRepeatedShare <= SpentMs();
+  const bool is_due = (reports & (reports - 1)) == 0 || IsKnown(same_report, Context());
+  return is_due && state_.findings_ms() * kRepeatedShare <= SpentMs();
 }
 
 void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& finding) {
-  const std::vector<CauseMark> marks = MarksOf(finding);
-  StoredCause* cause = FindCause(marks, &state_);
+  const CauseMark mark = MarkOf(finding);
+  StoredCause* cause = FindCause({mark}, &state_);
   if (cause == nullptr) {
     if (state_.causes_size() >= kCausesMax) {
       return Note(absl::StrCat("more than ", kCausesMax, " causes were found; further ones are not kept"));
@@ -461,8 +466,7 @@ void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& fi
     return WriteFolder(finding, cause);
   }
   CountPlan(pending, cause);
-  AddMarks(marks, cause);
-  for (const std::string& folder : JoinSameCauses(marks.front(), cause, &state_)) folder_->Remove(folder);
+  AddMark(mark, cause);
   const bool is_smaller =
       finding.is_minimal &&
       (!cause->cause().is_minimal() || finding.minimal.plan().steps_size() < cause->minimal().plan().steps_size());

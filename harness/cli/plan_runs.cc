@@ -66,8 +66,8 @@ ExitCode ConcludeFinding(const std::vector<run::Result>& results, const LoadedTr
   return all > 0 && again == all ? kExitFinding : all > 0 && passed == all ? kExitPass : kExitInconclusive;
 }
 
-// Restores the backup that the finding has kept, if it has one. Returns whether that shows the finding again. A backup
-// that other programs have made says nothing of these.
+// Restores the backup that the finding has kept, if it has one. Returns whether it is still wrong, in any way. A
+// backup that other programs have made says nothing of these.
 absl::StatusOr<bool> ShowsInKeptBackup(const LoadedTrial& loaded, const FindingRecord& record) {
   const std::string checker = record.violations().empty() ? "" : record.violations(0).checker();
   if (checker != "restore" && checker != "namespaces") return false;
@@ -90,7 +90,7 @@ absl::StatusOr<bool> ShowsInKeptBackup(const LoadedTrial& loaded, const FindingR
                restored->is_same_version ? "" : "; other versions have made it, so only the replays decide",
                campaign::ViolationsText(result));
   std::fflush(stdout);
-  return is_same && restored->is_same_version;
+  return restored->is_same_version;
 }
 
 // Each run of a plan comes to the same, or else that is a finding.

@@ -87,7 +87,21 @@ Cause::State StateOf(const StoredCause& stored, const CauseContext& context, Cau
   return stored.from_earlier() ? Cause::STILL_THERE : Cause::NEW;
 }
 
+// Release e53fdf0 let findings with different codes join one cause.
+void DropMarksOfOtherCodes(StoredCause* stored) {
+  for (int i = stored->marks_size() - 1; i > 0; --i) {
+    const std::string& own = stored->marks(0).code();
+    const std::string& code = stored->marks(i).code();
+    if (!own.empty() && !code.empty() && code != own) stored->mutable_marks()->DeleteSubrange(i, 1);
+  }
+}
+
 }  // namespace
+
+bool IsKnown(const StoredCause& stored, const CauseContext& context) {
+  Cause unused;
+  return StateOf(stored, context, &unused) == Cause::KNOWN;
+}
 
 Cause CauseOf(const Finding& finding) {
   Cause cause;
@@ -113,7 +127,7 @@ Finding FindingOf(const StoredCause& stored) {
 
 Cause CauseOfPending(const PendingFinding& pending) {
   Cause cause = CauseOf(AsFound(pending));
-  const CauseMark mark = MarksOf(AsFound(pending)).front();
+  const CauseMark mark = MarkOf(AsFound(pending));
   cause.set_id(absl::StrCat(IdOf(mark), "-", pending.trial().plan().seed() % 10'000));
   cause.set_folder(pending.folder());
   cause.set_times_seen(1 + pending.alike());
@@ -154,19 +168,19 @@ void CountPlan(const PendingFinding& found, StoredCause* stored) {
 }
 
 StoredCause* AddCause(const PendingFinding& found, const Finding& finding, StoredCampaign* state) {
-  const std::vector<CauseMark> marks = MarksOf(finding);
+  const CauseMark mark = MarkOf(finding);
   StoredCause* stored = state->add_causes();
   Cause* cause = stored->mutable_cause();
   *cause = CauseOf(finding);
   // Two causes can look alike in the id only if one of them could not be made small.
-  std::string id = IdOf(marks.front());
+  std::string id = IdOf(mark);
   const auto taken = [&] {
     return std::ranges::count_if(state->causes(), [&](const StoredCause& other) { return other.cause().id() == id; });
   };
-  for (int i = 2; taken() > 0; ++i) id = absl::StrCat(IdOf(marks.front()), "-", i);
+  for (int i = 2; taken() > 0; ++i) id = absl::StrCat(IdOf(mark), "-", i);
   cause->set_id(id);
   cause->set_first_seen(found.found_at());
-  AddMarks(marks, stored);
+  AddMark(mark, stored);
   SetExample(finding, stored);
   CountPlan(found, stored);
   return stored;
@@ -182,13 +196,15 @@ void SetExample(const Finding& finding, StoredCause* stored) {
   stored->mutable_result()->clear_timeline();
 }
 
-void AddMarks(const std::vector<CauseMark>& marks, StoredCause* cause) {
-  for (const CauseMark& mark : marks) {
-    const std::string text = mark.SerializeAsString();
-    const bool is_known = std::ranges::any_of(
-        cause->marks(), [&text](const CauseMark& other) { return other.SerializeAsString() == text; });
-    if (!is_known && cause->marks_size() < kMarksMax) *cause->add_marks() = mark;
-  }
+void AddMark(const CauseMark& mark, StoredCause* cause) {
+  // A large plan has the steps of many defects, so its mark would attract the findings of all of them.
+  const bool has_minimal = std::ranges::any_of(cause->marks(), &CauseMark::is_minimal);
+  if (has_minimal && !mark.is_minimal()) return;
+  if (!has_minimal && mark.is_minimal()) cause->clear_marks();
+  const std::string text = mark.SerializeAsString();
+  const bool is_known = std::ranges::any_of(
+      cause->marks(), [&text](const CauseMark& other) { return other.SerializeAsString() == text; });
+  if (!is_known && cause->marks_size() < kMarksMax) *cause->add_marks() = mark;
 }
 
 void JoinCauses(const StoredCause& from, StoredCause* to) {
@@ -204,31 +220,18 @@ void JoinCauses(const StoredCause& from, StoredCause* to) {
     cause->set_first_commit(other.first_commit());
   }
   cause->set_last_seen(std::max(cause->last_seen(), other.last_seen()));
-  AddMarks({from.marks().begin(), from.marks().end()}, to);
+  for (const CauseMark& mark : from.marks()) AddMark(mark, to);
   // A cause that one part has seen is not gone, and a cause that one part knows from earlier is not new.
   to->set_is_gone(to->is_gone() && from.is_gone());
   to->set_from_earlier(to->from_earlier() || from.from_earlier());
   to->set_reports(to->reports() + from.reports());
 }
 
-std::vector<std::string> JoinSameCauses(const CauseMark& mark, StoredCause* cause, StoredCampaign* state) {
-  std::vector<std::string> folders;
-  for (int i = state->causes_size() - 1; i >= 0; --i) {
-    const StoredCause& other = state->causes(i);
-    const auto is_same = [&mark](const CauseMark& known) { return SameCause(mark, known); };
-    if (&other == cause || !SameReport(other.marks(0), cause->marks(0))) continue;
-    if (!std::ranges::any_of(other.marks(), is_same) || !std::ranges::any_of(cause->marks(), is_same)) continue;
-    JoinCauses(other, cause);
-    folders.push_back(other.cause().folder());
-    state->mutable_causes()->DeleteSubrange(i, 1);
-  }
-  return folders;
-}
-
 void PassOn(StoredCampaign* state) {
   google::protobuf::RepeatedPtrField<StoredCause> open;
   for (StoredCause& stored : *state->mutable_causes()) {
     if (stored.is_gone()) continue;
+    DropMarksOfOtherCodes(&stored);
     stored.set_from_earlier(true);
     stored.set_reports(0);
     stored.mutable_cause()->set_times_seen(0);

@@ -39,14 +39,11 @@ Finding FindingOf(const StoredCause& cause);
 StoredCause* AddCause(const PendingFinding& found, const Finding& finding, StoredCampaign* state);
 // Takes the finding as the example that represents the cause from now on. It has no folder yet.
 void SetExample(const Finding& finding, StoredCause* cause);
-// Remembers what a finding of the cause looks like.
-void AddMarks(const std::vector<CauseMark>& marks, StoredCause* cause);
+// Remembers what a finding of the cause looks like. Marks of minimal plans displace all others.
+void AddMark(const CauseMark& mark, StoredCause* cause);
 
 // Adds what is known of one cause to another one, which is the same.
 void JoinCauses(const StoredCause& from, StoredCause* to);
-// Joins to `cause` all others that began with the same report and that the mark of a new finding shows to be the same.
-// Returns the folders of their examples, which nobody needs any more.
-std::vector<std::string> JoinSameCauses(const CauseMark& mark, StoredCause* cause, StoredCampaign* state);
 
 // Prepares the causes for the next campaign: those that are gone are forgotten, the others are open.
 void PassOn(StoredCampaign* state);
@@ -56,6 +53,8 @@ struct CauseContext {
   std::string today;   // 2026-12-17
   const KnownCauses* known = nullptr;
 };
+// Returns whether the user has listed the cause, and the entry has not expired.
+bool IsKnown(const StoredCause& stored, const CauseContext& context);
 // Fills in `causes`, new ones first. Findings that are still being investigated are among them.
 void PublishCauses(const StoredCampaign& state, const CauseContext& context, Campaign* campaign);
 

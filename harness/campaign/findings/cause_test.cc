@@ -149,58 +149,33 @@ TEST(CauseTest, OneSymptomIsOneReportWhicheverJudgeIsFirst) {
   EXPECT_FALSE(SameCause(MarkOf(lost), MarkOf(seen_by_restore)));
 }
 
-TEST(CauseTest, AFindingIsAlsoKnownByWhatWasWrongFirst) {
-  const Report missing_row = {"ledger",
-                              "I1",
-                              "rows of tablet 0 on node 1 are not what its log makes of them",
-                              {"key \"a\": expected \"b\", found nothing"},
-                              kCreate};
-  Finding finding;
-  const auto plan = plan::ParsePlan(std::string(kCreate) + kRestore + kDelete, "plan");
-  ASSERT_TRUE(plan.ok()) << plan.status();
-  *finding.minimal.mutable_plan() = plan->plan;
-  finding.is_minimal = true;
-  finding.result = ResultOf({"linearizability", "", "the history of tablet 0 is not linearizable", {}, ""});
-  EXPECT_EQ(MarksOf(finding).size(), 1u);
-  finding.first_sign = ResultOf(missing_row);
-  finding.first_sign->mutable_counters()->set_steps(3);
-  EXPECT_FALSE(SameCause(MarksOf(finding).back(), MarkOf(missing_row))) << "it may be a defect of deletes";
-  finding.first_sign->mutable_counters()->set_steps(2);
-  const std::vector<CauseMark> marks = MarksOf(finding);
-  ASSERT_EQ(marks.size(), 2u);
-  EXPECT_FALSE(SameCause(marks[0], MarkOf(missing_row)));
-  EXPECT_TRUE(SameCause(marks[1], MarkOf(missing_row))) << "the delete came after the row was lost";
-  finding.is_minimal = false;
-  EXPECT_EQ(MarksOf(finding).size(), 1u) << "a large plan may meet two defects";
-  finding.is_minimal = true;
-  finding.result = ResultOf(missing_row);
-  EXPECT_EQ(MarksOf(finding).size(), 1u) << "the report itself showed first";
+TEST(CauseTest, ALargePlanDoesNotMakeTwoCausesOne) {
+  const CauseMark of_create = MarkOf(ExtraRow(0, 1, "a", kCreate));
+  const CauseMark of_delete = MarkOf(ExtraRow(0, 1, "a", kDelete));
+  CauseMark large = MarkOf(ExtraRow(0, 1, "a", std::string(kCreate) + kDelete));
+  large.set_is_minimal(false);
+  for (const auto& marks : {std::vector{of_create, large}, std::vector{large, of_create}}) {
+    StoredCampaign state;
+    AddMark(marks[0], state.add_causes());
+    ASSERT_NE(FindCause({marks[1]}, &state), nullptr);
+    AddMark(marks[1], state.mutable_causes(0));
+    EXPECT_NE(FindCause({of_create}, &state), nullptr);
+    EXPECT_EQ(FindCause({of_delete}, &state), nullptr);
+  }
 }
 
-TEST(CauseTest, AFindingMayShowThatTwoCausesAreOne) {
-  Report after_create = {"ledger",
-                         "I1",
-                         "what tablet 0 on node 1 remembers is not what its log makes of it",
-                         {"key \"request 2 of client 2\": expected \"remembered\", found nothing"},
-                         kCreate};
-  after_create.symptom = check::symptom::kMemory;
-  Report after_crash = after_create;
-  after_crash.steps = kCrash;
-  Report rows = ExtraRow(0, 1, "a", kCreate);
+TEST(CauseTest, AStoredCauseWithTwoCodesPassesOnOnlyItsOwn) {
+  CauseMark own;
+  own.set_code("ledger.rows-differ");
+  CauseMark other;
+  other.set_code("liveness.not-idle");
   StoredCampaign state;
-  for (const Report& report : {after_create, after_crash, rows}) {
-    StoredCause* cause = state.add_causes();
-    cause->mutable_cause()->set_folder("findings/" + report.steps.substr(0, 12));
-    cause->mutable_cause()->set_times_seen(2);
-    AddMarks({MarkOf(report)}, cause);
-  }
-  ASSERT_FALSE(SameCause(state.causes(0).marks(0), state.causes(1).marks(0)));
-  // Found after a create, and known to be the defect that a crash shows too.
-  AddMarks({MarkOf(after_create)}, state.mutable_causes(1));
-  EXPECT_EQ(JoinSameCauses(MarkOf(after_create), state.mutable_causes(1), &state).size(), 1u);
-  ASSERT_EQ(state.causes_size(), 2);
-  EXPECT_EQ(state.causes(0).cause().times_seen(), 4u);
-  EXPECT_EQ(state.causes(1).marks(0).form(), MarkOf(rows).form());
+  StoredCause* const cause = state.add_causes();
+  AddMark(own, cause);
+  AddMark(other, cause);
+  PassOn(&state);
+  EXPECT_NE(FindCause({own}, &state), nullptr);
+  EXPECT_EQ(FindCause({other}, &state), nullptr);
 }
 
 TEST(CauseTest, RowsTooManyAndRowsMissingAreTwoReports) {
@@ -307,10 +282,10 @@ TEST(CauseTest, AKnownDefectIsMatchedByFactsAndNeverByWords) {
   finding.minimal.set_system("valkey");
   finding.minimal.mutable_plan()->add_steps()->mutable_workload();
   finding.result = CodedResult(LostThing("consumers", "\"stream1\"", 5));
-  const std::string id = IdOf(MarksOf(finding).front());
+  const std::string id = IdOf(MarkOf(finding));
   Reword(&finding.result);
   EXPECT_EQ(ResembledNames(finding), std::vector<std::string>{"valkey-idle-consumer"});
-  EXPECT_EQ(IdOf(MarksOf(finding).front()), id);
+  EXPECT_EQ(IdOf(MarkOf(finding)), id);
 
   const std::string summary = LostThing("consumers", "\"stream1\"", 5).summary;
   finding.result = CodedResult(LostThing("list", "\"list1\"", 5));

@@ -147,7 +147,10 @@ absl::StatusOr<EnumerationSummary> EnumerateRecipe(
       trials.push_back(TrialOfPoints(counting, {std::exchange(first, last), last}));
     }
     waiting.clear();
-    const auto done = [&](uint64_t number, const TrialReport& report) {
+    absl::Status past_limit;
+    const auto done = [&](uint64_t number, const TrialReport& ran) {
+      const TrialReport report = Attributed(trials[number], ran);
+      if (report.result().is_past_limit()) past_limit = ErrorOf(report.result());
       std::ranges::move(CountPoints(trials[number], report.result(), &summary), std::back_inserter(waiting));
       if (IsFailure(report.result())) on_finding(trials[number], report.result());
       options.Tell({.what = "points", .done = summary.tried, .total = summary.total, .findings = summary.findings});
@@ -156,8 +159,9 @@ absl::StatusOr<EnumerationSummary> EnumerateRecipe(
         RunMany(pool, {.next = NumbersBelow(trials.size()),
                        .run = [&](uint64_t number) { return RunTrial(trials[number], recorded); },
                        .done = done,
-                       .go_on = [&] { return !options.ShouldStop(); }});
+                       .go_on = [&] { return past_limit.ok() && !options.ShouldStop(); }});
     if (!status.ok()) return status;
+    if (!past_limit.ok()) return past_limit;
   }
   return summary;
 }
