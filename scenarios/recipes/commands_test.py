@@ -95,6 +95,8 @@ class Folders(InFolder):
 
     def test_a_script_that_nothing_would_run_is_named(self) -> None:
         (self.copy("pg_dump") / "setup.sh").write_text("#!/bin/sh\n")
+        for name, text in (("README.md", "setup.sh"), ("setup.sh~", "setup.sh"), ("other.sh", "# setup.sh\n./my-setup.sh")):
+            (self.folder / "mine" / name).write_text(text)
         self.assert_refused("mine/setup.sh: .*rename it to setup", "run", "--recipe=mine")
 
 
@@ -112,7 +114,7 @@ class Sqlite(InFolder):
         self.holdfast("systems", "test", "sqlite", "--recipe=mine")
 
     def test_a_missing_interpreter_is_named(self) -> None:
-        for line in ("#!/no/such/shell", "#!/usr/bin/env no-such-shell"):
+        for line in ("#!/no/such/shell", "#!/usr/bin/env no-such-shell", "#!/usr/bin/env -S no-such-shell -u"):
             (self.recipe / "restore").write_text(line + "\n")
             self.assertRegex(self.holdfast("run", "--recipe=mine", status=2), "mine/restore:1: its interpreter .*shell")
 

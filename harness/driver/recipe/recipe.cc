@@ -19,6 +19,7 @@
 #include "harness/driver/host/programs.h"
 #include "harness/driver/sandbox/user_command.h"
 #include "harness/plan/plan_text.h"
+#include "re2/re2.h"
 
 namespace holdfast::driver {
 namespace {
@@ -27,6 +28,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kRecipeOptionsFile = "recipe.textproto";
 constexpr std::array kRecipeExecutables = {"setup", "backup", "list", "expire", "restore"};
+constexpr std::array kScriptEndings = {".sh", ".bash", ".py", ".pl", ".rb"};
 // Each plan copies the folder.
 constexpr uintmax_t kRecipeBytesMax = 64 << 20;
 
@@ -78,21 +80,30 @@ std::optional<WrongOption> WrongOptionOf(const RecipeOptions& options) {
   return WrongChoice(options);
 }
 
-bool IsNamedInRecipe(const Recipe& recipe, const fs::path& file) {
+// A README or an editor's copy of a script calls nothing, and neither does a comment.
+bool Calls(const fs::path& caller, const std::string& script) {
   std::error_code error;
-  return std::ranges::any_of(fs::directory_iterator(recipe.folder, error), [&](const fs::directory_entry& other) {
-    if (other.path() == file || !other.is_regular_file(error) || other.file_size(error) > kRecipeBytesMax) return false;
-    std::ifstream text(other.path(), std::ios::binary);
-    return absl::StrContains(std::string(std::istreambuf_iterator<char>(text), {}), file.filename().string());
-  });
+  const std::string name = caller.filename();
+  const bool is_program = caller.has_extension() ? std::ranges::count(kScriptEndings, caller.extension().string()) > 0
+                                                 : access(caller.c_str(), X_OK) == 0;
+  if (!is_program || name == script || name.ends_with('~') || name.ends_with('#')) return false;
+  if (!fs::is_regular_file(caller, error) || fs::file_size(caller, error) > kRecipeBytesMax) return false;
+  const RE2 call(R"((?:^|[^\w.-]))" + RE2::QuoteMeta(script), RE2::Latin1);
+  std::ifstream text(caller, std::ios::binary);
+  for (std::string line; std::getline(text, line);) {
+    if (!absl::StartsWith(absl::StripLeadingAsciiWhitespace(line), "#") && RE2::PartialMatch(line, call)) return true;
+  }
+  return false;
 }
 
 // A script such as list.sh is meant to be one of the executables, unless another file calls it.
 absl::Status CheckMisnamed(const Recipe& recipe, const std::string& executable) {
   std::error_code error;
-  for (const char* ending : {".sh", ".bash", ".py", ".pl", ".rb"}) {
+  for (const char* ending : kScriptEndings) {
     const fs::path file = fs::path(recipe.folder) / (executable + ending);
-    if (recipe.Has(executable) || !fs::exists(file, error) || IsNamedInRecipe(recipe, file)) continue;
+    const auto calls = [&](const fs::directory_entry& other) { return Calls(other.path(), executable + ending); };
+    if (recipe.Has(executable) || !fs::exists(file, error)) continue;
+    if (std::ranges::any_of(fs::directory_iterator(recipe.folder, error), calls)) continue;
     return absl::InvalidArgumentError(absl::StrCat(file.string(), ": nothing would run it; rename it to ", executable));
   }
   return absl::OkStatus();

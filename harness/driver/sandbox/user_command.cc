@@ -107,8 +107,12 @@ std::string FlawOfInterpreter(const std::string& path) {
   const std::vector<std::string> words = absl::StrSplit(line.data() + 2, absl::ByAnyChar(" \t"), absl::SkipEmpty());
   if (words.empty()) return "";
   absl::Status found = FindProgram(fs::absolute(words[0])).status();
-  const bool is_searched = fs::path(words[0]).filename() == "env" && words.size() == 2;
-  if (found.ok() && is_searched) found = FindProgram(words[1]).status();
+  const size_t program = words.size() > 2 && words[1] == "-S" ? 2 : 1;
+  // Other options of env, and variables, may change where it searches.
+  const bool is_searched = fs::path(words[0]).filename() == "env" && program < words.size() &&
+                           !words[program].starts_with('-') &&
+                           words[program].find_first_of("=$'\"") == std::string::npos;
+  if (found.ok() && is_searched) found = FindProgram(words[program]).status();
   return found.ok() ? "" : absl::StrCat(":1: its interpreter ", found.message());
 }
 
