@@ -97,6 +97,15 @@ class Root(InFolder):
     def test_without_a_sandbox_sudo_can_work(self) -> None:
         self.try_once(0, f"grep -q 'NoNewPrivs:.0' /proc/self/status && {SAVE}", "--no-sandbox")
 
+    def test_what_the_overlay_can_not_do_is_no_finding(self) -> None:
+        (self.folder / "log").touch()
+        shutil.chown(self.folder / "log", self.user, "users")
+        for command in ("echo more >>log", """/usr/bin/python3 -c 'import os; os.rename("backups", "old")'"""):
+            output = self.call(0 if self.user == "root" else 2, "systems", "test", "sqlite", f"--save={SAVE}",
+                               f"--restore={command} && {RESTORE}")
+            self.assertEqual("name the folder with --writable" in output, self.user != "root", output)
+        self.assertEqual(len(self.backups()), 3)
+
 
 class OrdinaryUser(Root):
     user = "nobody"
@@ -106,6 +115,7 @@ class Limits(InFolder):
     def test_a_full_sandbox_is_refused_and_is_no_finding(self) -> None:
         fills = 'for i in $(seq 30); do fallocate -l 100M "/var/backups/$i"; done; false'
         self.assertIn("have filled the sandbox", self.try_once(2, fills))
+        self.assertIn("have filled the sandbox", self.try_once(2, "fallocate -l 3G large"))
         self.assertIn("have filled the sandbox",
                       self.call(2, "run", "--system=sqlite", f"--save={SAVE}", f"--restore={fills}", "--plans=1", "--jobs=1"))
 

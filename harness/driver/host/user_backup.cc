@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -111,10 +112,7 @@ absl::Status CheckCommands(const BackupCommands& commands, const Description& de
 UserBackup::UserBackup(LiveSystem* system, BackupCommands commands, std::string name)
     : system_(system), commands_(std::move(commands)), name_(std::move(name)) {
   for (const std::string* command : {&commands_.save, &commands_.restore, &commands_.load}) secrets_.Learn(*command);
-  for (char** variable = environ; *variable != nullptr; ++variable) {
-    const std::pair<std::string, std::string> parts = absl::StrSplit(*variable, absl::MaxSplits('=', 1));
-    secrets_.Learn(absl::StrCat(parts.first, "='", parts.second, "'"));
-  }
+  secrets_.LearnVariables(environ);
 }
 
 UserBackup::Task UserBackup::TaskOf(Job job, const std::string& folder, uint32_t deadline_ms) const {
@@ -276,8 +274,15 @@ UserBackup::Ending UserBackup::End() {
   if (details_.complaint.empty() || !end) details_.complaint = "it " + failure;
   std::string text = absl::StrCat(task_.title, " ", is_good ? "succeeded" : failure, " and printed",
                                   output.empty() ? " nothing" : ": ", output);
-  if (!is_good) return absl::AbortedError(text);
-  return text;
+  if (is_good) return text;
+  if (commands_.is_sandboxed() && details_.struck.empty()) {
+    for (const absl::string_view line : absl::StrSplit(printed.End(), " | ")) {
+      // The files in Holdfast's own directory are under no overlay.
+      if (!absl::StrContains(line, system_->guard().directory()))
+        details_.health.Update(Sandbox::LimitIn(std::string(line)));
+    }
+  }
+  return absl::AbortedError(text);
 }
 
 void UserBackup::AnswerWatch(int wait_ms) {

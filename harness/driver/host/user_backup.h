@@ -85,7 +85,7 @@ class UserBackup {
     std::vector<std::string> lines = {};  // of a recipe's standard output
     uint64_t took_ms = 0;
     std::optional<OperationCounts> counts = {};
-    absl::Status health = {};  // as in UserCommand, or Sandbox::Room
+    absl::Status health = {};  // as in UserCommand, or a limit of the Sandbox
   };
 
   // Objects with different names can run their commands at the same time.

@@ -169,9 +169,12 @@ class FileView {
     }
     // Commas and colons in a path would be taken for a part of the options.
     const int lower = open(folder.c_str(), O_PATH | O_CLOEXEC);
-    const std::string options = absl::StrCat("lowerdir=/proc/self/fd/", lower, ",upperdir=", upper, ",workdir=", work,
-                                             is_root_ ? "" : ",userxattr");
-    const bool is_mounted = mount("overlay", ("root" + folder).c_str(), "overlay", MS_NODEV, options.c_str()) == 0;
+    const std::string layers = absl::StrCat("lowerdir=/proc/self/fd/", lower, ",upperdir=", upper, ",workdir=", work);
+    const auto mount_with = [&](const char* option) {
+      return mount("overlay", ("root" + folder).c_str(), "overlay", MS_NODEV, (layers + option).c_str()) == 0;
+    };
+    // Without redirect_dir no folder of the machine can be renamed. The root of a container may not use it.
+    const bool is_mounted = is_root_ ? mount_with(",redirect_dir=on") || mount_with("") : mount_with(",userxattr");
     const int reason = errno;
     close(lower);
     errno = reason;

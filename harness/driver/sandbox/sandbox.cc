@@ -16,6 +16,8 @@
 #include <string_view>
 #include <system_error>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "harness/history/utf8.h"
 #include "harness/process/errno_status.h"
@@ -79,6 +81,12 @@ ViewOptions ViewOf(const std::string& work_directory, const SandboxOptions& opti
   return view;
 }
 
+absl::Status SandboxIsFull() {
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "your commands have filled the sandbox, which keeps less than ", kViewGiBMax, " GiB and ", kViewFilesMax / 1000,
+      ",000 files in memory; write to $HOLDFAST_BACKUP, or name a folder with --writable"));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Enter(const std::string& work_directory,
@@ -111,9 +119,20 @@ absl::Status Sandbox::Room() const {
       (room.f_bavail > room.f_blocks / kFreeSharesOfRoom && room.f_ffree > room.f_files / kFreeSharesOfRoom)) {
     return absl::OkStatus();
   }
+  return SandboxIsFull();
+}
+
+absl::Status Sandbox::LimitIn(const std::string& line) {
+  const std::string lower = absl::AsciiStrToLower(line);
+  // An allocation that is refused whole takes no room.
+  if (absl::StrContains(lower, "fallocate") && absl::StrContains(lower, "no space left")) return SandboxIsFull();
+  if (geteuid() == 0) return absl::OkStatus();
+  const bool is_foreign = absl::StrContains(lower, "value too large for defined data type");
+  if (!is_foreign && !absl::StrContains(lower, "invalid cross-device link")) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(
-      "your commands have filled the sandbox, which keeps less than ", kViewGiBMax, " GiB and ", kViewFilesMax / 1000,
-      ",000 files in memory; write to $HOLDFAST_BACKUP, or name a folder with --writable"));
+      "without root, the sandbox lets no command ",
+      is_foreign ? "change what belongs to another user or group" : "rename a folder that was there before",
+      "; name the folder with --writable, or work in an empty one. A command failed with: ", line));
 }
 
 std::vector<std::string> Sandbox::Changes() const {

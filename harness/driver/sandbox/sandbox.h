@@ -46,6 +46,8 @@ class Sandbox {
   int space_of_servers() const { return servers_->file(); }
   // ResourceExhausted: the memory for changed files is full.
   absl::Status Room() const;
+  // ResourceExhausted: this line of a command that has failed tells of something that the overlay can't do.
+  static absl::Status LimitIn(const std::string& line);
   // Returns what was changed in the working directory and in the writable folders, a sentence for each.
   std::vector<std::string> Changes() const;
 

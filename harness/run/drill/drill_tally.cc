@@ -11,6 +11,10 @@ namespace {
 using plan::Drill;
 using DrillRows = google::protobuf::RepeatedPtrField<DrillTally::Row>;
 
+// A remark that names temporary files is another one in each plan.
+constexpr size_t kRemarkBytesCompared = 40;
+constexpr std::ptrdiff_t kRemarksAlikeMax = 6;
+
 // A situation may need one of these.
 enum class Need : uint8_t { kNothing, kLatest, kTimes, kArchive, kExpire, kForks, kArchiveAndForks };
 
@@ -156,7 +160,12 @@ void AddDrillTally(const DrillTally& tally, DrillTally* total) {
   AddDrillRows(tally.situations(), total->mutable_situations());
   AddDrillTimes(tally.saves(), total->mutable_saves());
   AddDrillTimes(tally.restores(), total->mutable_restores());
-  for (const auto& [remark, times] : tally.remarks()) (*total->mutable_remarks())[remark] += times;
+  for (const auto& [remark, times] : std::map<std::string, uint64_t>(tally.remarks().begin(), tally.remarks().end())) {
+    const std::string beginning = remark.substr(0, kRemarkBytesCompared);
+    const auto is_alike = [&beginning](const auto& other) { return other.first.starts_with(beginning); };
+    const bool has_room = std::count_if(total->remarks().begin(), total->remarks().end(), is_alike) < kRemarksAlikeMax;
+    if (has_room || total->remarks().contains(remark)) (*total->mutable_remarks())[remark] += times;
+  }
 }
 
 }  // namespace holdfast::run
