@@ -88,6 +88,9 @@ std::vector<Suite> SuitesOf(const Campaign& campaign) {
                         .type = "canary",
                         .seconds = canary.seconds()}}});
   }
+  if (campaign.verdict() == Campaign::INCONCLUSIVE) {
+    suites.push_back({"campaign", {{.name = "shows enough", .outcome = "error", .message = campaign.headline()}}});
+  }
   for (const Profile& profile : campaign.profiles()) {
     Test plans{.name = "random plans", .seconds = profile.seconds()};
     if (profile.passed() == 0 && profile.failed() == 0) {

@@ -139,6 +139,14 @@ assert message.startswith("caf\\xe9 caf\u00e9 \\uffff "), message[:30]
   fs::remove_all(folder);
 }
 
+TEST(OutputsTest, TheJunitOfAnInconclusiveCampaignIsNotGreen) {
+  Campaign campaign;
+  campaign.set_verdict(Campaign::PASS);
+  EXPECT_THAT(JunitXml(campaign), HasSubstr("errors=\"0\""));
+  campaign.set_verdict(Campaign::INCONCLUSIVE);
+  EXPECT_THAT(JunitXml(campaign), HasSubstr("errors=\"1\""));
+}
+
 TEST(OutputsTest, TextInTheSummaryStaysText) {
   std::string summary = MarkdownSummary(CampaignThatSays("x) <img src=y> [a](b) | `\r\n```\n# h &lt; caf\xE9"));
   EXPECT_THAT(summary,
