@@ -385,7 +385,7 @@ bool RunningCampaign::CountAlike(const PendingFinding& pending) {
   PendingFinding* last = nullptr;
   int waiting = 0;
   for (PendingFinding& other : *state_.mutable_pending()) {
-    if (!SameCause(MarkOf(AsFound(pending)), MarkOf(AsFound(other)))) continue;
+    if (!SameCause(MarksOf(AsFound(pending)).front(), MarksOf(AsFound(other)).front())) continue;
     ++waiting;
     last = &other;
   }
@@ -426,7 +426,7 @@ void RunningCampaign::SettlePending() {
 }
 
 void RunningCampaign::Settle(const PendingFinding& pending) {
-  StoredCause* same = FindReport(MarkOf(AsFound(pending)), &state_);
+  StoredCause* same = FindReport(MarksOf(AsFound(pending)).front(), &state_);
   if (same != nullptr) {
     same->set_reports(same->reports() + 1);
     // A regression plan stands for a defect of its own.
@@ -454,8 +454,8 @@ bool RunningCampaign::IsWorthInvestigating(const StoredCause& same_report) const
 }
 
 void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& finding) {
-  const CauseMark mark = MarkOf(finding);
-  StoredCause* cause = FindCause({mark}, &state_);
+  const std::vector<CauseMark> marks = MarksOf(finding);
+  StoredCause* cause = FindCause(marks, &state_);
   if (cause == nullptr) {
     if (state_.causes_size() >= kCausesMax) {
       return Note(absl::StrCat("more than ", kCausesMax, " causes were found; further ones are not kept"));
@@ -466,7 +466,7 @@ void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& fi
     return WriteFolder(finding, cause);
   }
   CountPlan(pending, cause);
-  AddMark(mark, cause);
+  for (const CauseMark& mark : marks) AddMark(mark, cause);
   const bool is_smaller =
       finding.is_minimal &&
       (!cause->cause().is_minimal() || finding.minimal.plan().steps_size() < cause->minimal().plan().steps_size());

@@ -29,9 +29,6 @@ namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-// It always shows with one code, and needs no steps of a certain kind.
-constexpr const char* kBugWithOneCause = "commit-without-majority";
-
 System* TestSystem() {
   static auto* const kSystem = new sim::SimulatedSystem();
   return kSystem;
@@ -97,11 +94,11 @@ std::string CountsOf(const Campaign& campaign) {
 }
 
 TEST_F(CampaignTest, OneDefectIsOneCauseHoweverManyPlansFail) {
-  const Campaign campaign = Run(Folder("a"), SettingsOf(1, 25, {kBugWithOneCause}));
+  const Campaign campaign = Run(Folder("a"), SettingsOf(1, 25, {"metadata-not-synced"}));
   ASSERT_EQ(campaign.causes_size(), 1) << campaign.DebugString();
   EXPECT_EQ(campaign.verdict(), Campaign::FINDINGS);
   const Cause& cause = campaign.causes(0);
-  EXPECT_EQ(cause.code(), "raft.invariant");
+  EXPECT_EQ(cause.judge(), "ledger");
   EXPECT_GT(cause.times_seen(), 5u);
   EXPECT_TRUE(cause.is_minimal());
   const auto is_of_plan = [](const std::string& step) { return !step.starts_with("the epilogue"); };
@@ -207,10 +204,10 @@ TEST_F(CampaignTest, AResumedCampaignNamesTheBuildThatRunsNowAndTheOneBefore) {
 }
 
 TEST_F(CampaignTest, TheNextCampaignKnowsWhatIsStillThereAndWhatIsGone) {
-  const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {kBugWithOneCause}));
+  const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {"metadata-not-synced"}));
   ASSERT_EQ(first.causes_size(), 1);
   EXPECT_EQ(first.causes(0).state(), Cause::NEW);
-  const Campaign second = Run(Folder("a"), SettingsOf(2, 4, {kBugWithOneCause}));
+  const Campaign second = Run(Folder("a"), SettingsOf(2, 4, {"metadata-not-synced"}));
   ASSERT_EQ(second.causes_size(), 1) << second.DebugString();
   EXPECT_EQ(second.causes(0).state(), Cause::STILL_THERE);
   EXPECT_EQ(second.causes(0).id(), first.causes(0).id());
@@ -226,7 +223,7 @@ TEST_F(CampaignTest, TheNextCampaignKnowsWhatIsStillThereAndWhatIsGone) {
 }
 
 TEST_F(CampaignTest, AKnownCauseIsNoFailureUntilItExpires) {
-  const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {kBugWithOneCause}));
+  const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {"metadata-not-synced"}));
   ASSERT_EQ(first.causes_size(), 1);
   const auto known = [&](const std::string& expires) {
     return *KnownCauses::Parse(
@@ -235,18 +232,18 @@ TEST_F(CampaignTest, AKnownCauseIsNoFailureUntilItExpires) {
   };
   Options options = DefaultOptions();
   options.known = known("2999-12-31");
-  const Campaign accepted = Run(Folder("a"), SettingsOf(2, 30, {kBugWithOneCause}), options);
+  const Campaign accepted = Run(Folder("a"), SettingsOf(2, 30, {"metadata-not-synced"}), options);
   ASSERT_EQ(accepted.causes_size(), 1);
   EXPECT_EQ(accepted.causes(0).state(), Cause::KNOWN);
   EXPECT_NE(accepted.verdict(), Campaign::FINDINGS);
   options.known = known("2020-01-01");
-  const Campaign expired = Run(Folder("a"), SettingsOf(3, 4, {kBugWithOneCause}), options);
+  const Campaign expired = Run(Folder("a"), SettingsOf(3, 4, {"metadata-not-synced"}), options);
   EXPECT_EQ(expired.causes(0).state(), Cause::NEW);
   EXPECT_TRUE(expired.causes(0).expired());
 }
 
 TEST_F(CampaignTest, MergedShardsComeToTheSameAsTheirSeedsAlone) {
-  const std::vector<std::string> bugs = {kBugWithOneCause};
+  const std::vector<std::string> bugs = {"metadata-not-synced"};
   std::vector<std::string> folders;
   uint64_t plans = 0;
   uint32_t seen = 0;
@@ -324,7 +321,7 @@ TEST_F(CampaignTest, AForeignFolderIsRefusedAndStaysAsItIs) {
 }
 
 TEST_F(CampaignTest, TheFolderKeepsToItsLimitAndKeepsWhatReplaysACause) {
-  const Campaign campaign = Run(Folder("a"), SettingsOf(1, 12, {kBugWithOneCause}));
+  const Campaign campaign = Run(Folder("a"), SettingsOf(1, 12, {"metadata-not-synced"}));
   ASSERT_EQ(campaign.causes_size(), 1);
   const fs::path finding = fs::path(Folder("a")) / campaign.causes(0).folder();
   std::ofstream(finding / "history.jsonl") << std::string(2 << 20, 'x');

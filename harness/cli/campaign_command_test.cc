@@ -66,16 +66,14 @@ TEST_F(CommandTest, ACampaignThatWasKilledGoesOnWithTheNextPlan) {
   }
   const Ended ended = Run({"run", "--resume", "--out=night"});
   EXPECT_EQ(ended.exit_code, 1) << ended.out;
-  EXPECT_THAT(ended.out, HasSubstr("causes of failure in 25 plans"));
+  EXPECT_THAT(ended.out, HasSubstr("1 cause of failure in 25 plans: 1 new."));
   const fs::path finding = *fs::directory_iterator(directory_ / "night" / "findings");
   EXPECT_THAT(ended.out, HasSubstr("replay it: holdfast replay night/findings/" + finding.filename().string()));
   EXPECT_EQ(Run({"replay", finding.string()}).exit_code, 1);
   // The same plans, run through.
   const Ended whole =
       Run({"run", "--seed=1", "--plans=25", "--out=whole", "--bug=metadata-not-synced", "--jobs=1", kMinimizeToTheEnd});
-  const size_t verdicts = whole.out.find("  verdicts ");
-  ASSERT_NE(verdicts, std::string::npos) << whole.out;
-  EXPECT_THAT(ended.out, HasSubstr(whole.out.substr(verdicts, whole.out.find('\n', verdicts) - verdicts)));
+  EXPECT_THAT(whole.out, HasSubstr("1 cause of failure in 25 plans: 1 new."));
 }
 
 TEST_F(CommandTest, AFolderThatIsNoCampaignsIsRefusedAndStaysAsItIs) {

@@ -52,6 +52,13 @@ std::set<std::string> TellingSteps(const CauseMark& mark) {
   return steps;
 }
 
+// A plan that is minimal for a later sign may have steps for which another one relies on its epilogue.
+std::set<std::string> StepsBeyondEpilogue(const CauseMark& mark) {
+  std::set<std::string> steps = TellingSteps(mark);
+  for (const char* kind : {"create snapshot", "restore snapshot", "disturbance"}) steps.erase(kind);
+  return steps;
+}
+
 std::set<std::string> RareSteps(const CauseMark& mark) {
   std::set<std::string> steps = SetOf(mark.steps());
   std::erase_if(steps, [](const std::string& kind) { return std::ranges::find(kRareSteps, kind) == kRareSteps.end(); });
@@ -122,15 +129,29 @@ CauseMark MarkOf(const plan::Plan& plan, bool is_minimal, const run::Result& res
   return mark;
 }
 
-CauseMark MarkOf(const Finding& finding) {
-  CauseMark mark = MarkOf(finding.minimal.plan(), finding.is_minimal, finding.result);
+std::vector<CauseMark> MarksOf(const Finding& finding) {
+  std::vector<CauseMark> marks = {MarkOf(finding.minimal.plan(), finding.is_minimal, finding.result)};
   // The judges of workloads report many defects in the same words. Only the tables of known defects tell these apart,
   // and a new defect must not be counted as one more finding of a known one.
   if (std::ranges::any_of(finding.minimal.plan().steps(), &plan::Step::has_workload)) {
-    SetResembled(ResembledNames(finding), &mark);
-    if (mark.has_released()) SetResembled(ReleasedResembledNames(finding), mark.mutable_released());
+    CauseMark* const mark = &marks.front();
+    SetResembled(ResembledNames(finding), mark);
+    if (mark->has_released()) SetResembled(ReleasedResembledNames(finding), mark->mutable_released());
   }
-  return mark;
+  // In a plan that could still become smaller, the first sign may be that of another defect.
+  if (!finding.first_sign || !finding.is_minimal) return marks;
+  run::Result sign = *finding.first_sign;
+  // If the report itself shows from the beginning, nothing else was wrong before it. Another defect may show beside it.
+  for (const run::Violation& violation : finding.first_sign->violations()) {
+    *sign.mutable_violations(0) = violation;
+    if (SameReport(MarkOf(sign), marks.front())) return marks;
+  }
+  plan::Plan until = finding.minimal.plan();
+  const int steps = std::min(until.steps_size(), static_cast<int>(finding.first_sign->counters().steps()));
+  until.mutable_steps()->DeleteSubrange(steps, until.steps_size() - steps);
+  CauseMark& first = marks.emplace_back(MarkOf(until, /*is_minimal=*/true, *finding.first_sign));
+  first.set_is_first_sign(true);
+  return marks;
 }
 
 CauseMark MarkOf(const run::Result& result) {
@@ -167,6 +188,9 @@ bool SameReport(const run::Result& a, const run::Result& b) {
 bool SameCause(const CauseMark& first, const CauseMark& second) {
   const auto [a, b] = Comparable(first, second);
   if (!SameReport(a, b)) return false;
+  if (a.is_minimal() && b.is_minimal() && (first.is_first_sign() || second.is_first_sign())) {
+    return StepsBeyondEpilogue(a) == StepsBeyondEpilogue(b);
+  }
   if (a.is_minimal() != b.is_minimal()) return a.is_minimal() ? MayBeOf(b, a) : MayBeOf(a, b);
   const std::set<std::string> steps_a = a.is_minimal() ? TellingSteps(a) : RareSteps(a);
   const std::set<std::string> steps_b = a.is_minimal() ? TellingSteps(b) : RareSteps(b);

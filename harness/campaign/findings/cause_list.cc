@@ -87,15 +87,6 @@ Cause::State StateOf(const StoredCause& stored, const CauseContext& context, Cau
   return stored.from_earlier() ? Cause::STILL_THERE : Cause::NEW;
 }
 
-// Release e53fdf0 let findings with different codes join one cause.
-void DropMarksOfOtherCodes(StoredCause* stored) {
-  for (int i = stored->marks_size() - 1; i > 0; --i) {
-    const std::string& own = stored->marks(0).code();
-    const std::string& code = stored->marks(i).code();
-    if (!own.empty() && !code.empty() && code != own) stored->mutable_marks()->DeleteSubrange(i, 1);
-  }
-}
-
 }  // namespace
 
 bool IsKnown(const StoredCause& stored, const CauseContext& context) {
@@ -127,7 +118,7 @@ Finding FindingOf(const StoredCause& stored) {
 
 Cause CauseOfPending(const PendingFinding& pending) {
   Cause cause = CauseOf(AsFound(pending));
-  const CauseMark mark = MarkOf(AsFound(pending));
+  const CauseMark mark = MarksOf(AsFound(pending)).front();
   cause.set_id(absl::StrCat(IdOf(mark), "-", pending.trial().plan().seed() % 10'000));
   cause.set_folder(pending.folder());
   cause.set_times_seen(1 + pending.alike());
@@ -138,11 +129,15 @@ Cause CauseOfPending(const PendingFinding& pending) {
 }
 
 StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state) {
-  // The first mark counts most.
+  // The first mark counts most, and a cause's own report more than what was wrong first in one of its runs.
   for (const CauseMark& mark : marks) {
-    for (StoredCause& cause : *state->mutable_causes()) {
-      const auto is_same = [&mark](const CauseMark& other) { return SameCause(mark, other); };
-      if (std::ranges::any_of(cause.marks(), is_same)) return &cause;
+    for (const bool is_first_sign : {false, true}) {
+      const auto is_same = [&](const CauseMark& other) {
+        return other.is_first_sign() == is_first_sign && SameCause(mark, other);
+      };
+      for (StoredCause& cause : *state->mutable_causes()) {
+        if (std::ranges::any_of(cause.marks(), is_same)) return &cause;
+      }
     }
   }
   return nullptr;
@@ -168,19 +163,19 @@ void CountPlan(const PendingFinding& found, StoredCause* stored) {
 }
 
 StoredCause* AddCause(const PendingFinding& found, const Finding& finding, StoredCampaign* state) {
-  const CauseMark mark = MarkOf(finding);
+  const std::vector<CauseMark> marks = MarksOf(finding);
   StoredCause* stored = state->add_causes();
   Cause* cause = stored->mutable_cause();
   *cause = CauseOf(finding);
   // Two causes can look alike in the id only if one of them could not be made small.
-  std::string id = IdOf(mark);
+  std::string id = IdOf(marks.front());
   const auto taken = [&] {
     return std::ranges::count_if(state->causes(), [&](const StoredCause& other) { return other.cause().id() == id; });
   };
-  for (int i = 2; taken() > 0; ++i) id = absl::StrCat(IdOf(mark), "-", i);
+  for (int i = 2; taken() > 0; ++i) id = absl::StrCat(IdOf(marks.front()), "-", i);
   cause->set_id(id);
   cause->set_first_seen(found.found_at());
-  AddMark(mark, stored);
+  for (const CauseMark& mark : marks) AddMark(mark, stored);
   SetExample(finding, stored);
   CountPlan(found, stored);
   return stored;
@@ -231,7 +226,6 @@ void PassOn(StoredCampaign* state) {
   google::protobuf::RepeatedPtrField<StoredCause> open;
   for (StoredCause& stored : *state->mutable_causes()) {
     if (stored.is_gone()) continue;
-    DropMarksOfOtherCodes(&stored);
     stored.set_from_earlier(true);
     stored.set_reports(0);
     stored.mutable_cause()->set_times_seen(0);

@@ -149,6 +149,34 @@ TEST(CauseTest, OneSymptomIsOneReportWhicheverJudgeIsFirst) {
   EXPECT_FALSE(SameCause(MarkOf(lost), MarkOf(seen_by_restore)));
 }
 
+TEST(CauseTest, AFindingIsAlsoKnownByWhatWasWrongFirst) {
+  const Report missing_row = {"ledger",
+                              "I1",
+                              "rows of tablet 0 on node 1 are not what its log makes of them",
+                              {"key \"a\": expected \"b\", found nothing"},
+                              kCreate};
+  Finding finding;
+  const auto plan = plan::ParsePlan(std::string(kCreate) + kRestore + kDelete, "plan");
+  ASSERT_TRUE(plan.ok()) << plan.status();
+  *finding.minimal.mutable_plan() = plan->plan;
+  finding.is_minimal = true;
+  finding.result = ResultOf({"linearizability", "", "the history of tablet 0 is not linearizable", {}, ""});
+  EXPECT_EQ(MarksOf(finding).size(), 1u);
+  finding.first_sign = ResultOf(missing_row);
+  finding.first_sign->mutable_counters()->set_steps(3);
+  EXPECT_FALSE(SameCause(MarksOf(finding).back(), MarkOf(missing_row))) << "it may be a defect of deletes";
+  finding.first_sign->mutable_counters()->set_steps(2);
+  const std::vector<CauseMark> marks = MarksOf(finding);
+  ASSERT_EQ(marks.size(), 2u);
+  EXPECT_FALSE(SameCause(marks[0], MarkOf(missing_row)));
+  EXPECT_TRUE(SameCause(marks[1], MarkOf(missing_row))) << "the delete came after the row was lost";
+  finding.is_minimal = false;
+  EXPECT_EQ(MarksOf(finding).size(), 1u) << "a large plan may meet two defects";
+  finding.is_minimal = true;
+  finding.result = ResultOf(missing_row);
+  EXPECT_EQ(MarksOf(finding).size(), 1u) << "the report itself showed first";
+}
+
 TEST(CauseTest, ALargePlanDoesNotMakeTwoCausesOne) {
   const CauseMark of_create = MarkOf(ExtraRow(0, 1, "a", kCreate));
   const CauseMark of_delete = MarkOf(ExtraRow(0, 1, "a", kDelete));
@@ -164,18 +192,14 @@ TEST(CauseTest, ALargePlanDoesNotMakeTwoCausesOne) {
   }
 }
 
-TEST(CauseTest, AStoredCauseWithTwoCodesPassesOnOnlyItsOwn) {
-  CauseMark own;
-  own.set_code("ledger.rows-differ");
-  CauseMark other;
-  other.set_code("liveness.not-idle");
+TEST(CauseTest, AFindingJoinsItsOwnCauseRatherThanOneThatShowedItFirst) {
+  const CauseMark own = MarkOf(ExtraRow(0, 1, "a", kCreate));
+  CauseMark sign = own;
+  sign.set_is_first_sign(true);
   StoredCampaign state;
-  StoredCause* const cause = state.add_causes();
-  AddMark(own, cause);
-  AddMark(other, cause);
-  PassOn(&state);
-  EXPECT_NE(FindCause({own}, &state), nullptr);
-  EXPECT_EQ(FindCause({other}, &state), nullptr);
+  AddMark(sign, state.add_causes());
+  AddMark(own, state.add_causes());
+  EXPECT_EQ(FindCause({own}, &state), &state.causes(1));
 }
 
 TEST(CauseTest, RowsTooManyAndRowsMissingAreTwoReports) {
@@ -282,10 +306,10 @@ TEST(CauseTest, AKnownDefectIsMatchedByFactsAndNeverByWords) {
   finding.minimal.set_system("valkey");
   finding.minimal.mutable_plan()->add_steps()->mutable_workload();
   finding.result = CodedResult(LostThing("consumers", "\"stream1\"", 5));
-  const std::string id = IdOf(MarkOf(finding));
+  const std::string id = IdOf(MarksOf(finding).front());
   Reword(&finding.result);
   EXPECT_EQ(ResembledNames(finding), std::vector<std::string>{"valkey-idle-consumer"});
-  EXPECT_EQ(IdOf(MarkOf(finding)), id);
+  EXPECT_EQ(IdOf(MarksOf(finding).front()), id);
 
   const std::string summary = LostThing("consumers", "\"stream1\"", 5).summary;
   finding.result = CodedResult(LostThing("list", "\"list1\"", 5));

@@ -57,7 +57,7 @@ TEST(FindingTextTest, AKnownDefectDoesNotHideAnotherFindingOfAWorkload) {
   const auto mark_of = [](const std::string& reason) {
     Finding finding = FailedRestoreIn("mongodb", reason);
     finding.minimal.mutable_plan()->add_steps()->mutable_workload();
-    return MarkOf(finding);
+    return MarksOf(finding).front();
   };
   EXPECT_TRUE(SameCause(mark_of("ObjectIsBusy"), mark_of("again ObjectIsBusy")));
   EXPECT_FALSE(SameCause(mark_of("ObjectIsBusy"), mark_of("something new")));
@@ -67,10 +67,10 @@ TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});
   finding.minimal.mutable_plan()->add_steps()->mutable_workload();
-  const CauseMark before = MarkOf(finding);
+  const CauseMark before = MarksOf(finding).front();
   finding.result.mutable_violations(0)->set_summary("something else");
   finding.result.mutable_violations(0)->add_evidence("expected other words");
-  EXPECT_EQ(MarkOf(finding).SerializeAsString(), before.SerializeAsString());
+  EXPECT_EQ(MarksOf(finding).front().SerializeAsString(), before.SerializeAsString());
   EXPECT_THAT(ResembledNames(finding), ::testing::ElementsAre("valkey-half-multi"));
   EXPECT_EQ(ReleasedResembledNames(finding), ResembledNames(finding));
 }

@@ -63,12 +63,12 @@ absl::Status RecordOnce(const run::Result& wanted, const Options& options, Findi
   return absl::OkStatus();
 }
 
-// Runs the minimal plan once more with a look at all replicas after each change. A defect may show there long
-// before a judge would notice it, and in another form.
-void NoteFirstSign(const Options& options, Finding* finding) {
+// Runs the minimal plan once more with a look at all replicas after each change.
+void FindFirstSign(const Options& options, Finding* finding) {
   const absl::StatusOr<TrialReport> report =
       RunIsolated(finding->minimal, {.system = options.system, .runner = {.looks_always = true}}, options.isolated());
   if (!report.ok() || report->result().verdict() != run::Result::FAIL) return;
+  finding->first_sign = report->result();
   if (!options.same_failure(report->result(), finding->result)) {
     finding->result.add_notes("looked at after each change, the same run shows this first: " +
                               HeadlineText(report->result()));
@@ -170,8 +170,8 @@ absl::StatusOr<Finding> InvestigateRun(const PendingFinding& failing, const Opti
   finding.minimal.set_twice(failing.result().verdict() == run::Result::NONDETERMINISTIC);
   MakeSmaller(failing.result(), options, &finding);
   if (absl::Status status = RecordOnce(failing.result(), options, &finding); !status.ok()) return status;
-  // The looks would take a minute in a large plan.
-  if (finding.is_minimal && !finding.minimal.twice()) NoteFirstSign(options, &finding);
+  // In a large plan the looks take a minute, and the first sign may be that of another defect.
+  if (finding.is_minimal && !finding.minimal.twice()) FindFirstSign(options, &finding);
   return finding;
 }
 
