@@ -28,10 +28,12 @@ class Tidy(unittest.TestCase):
             (self.root / name).write_text(text)
 
     def expect(self, result: str, *more_files: str, flag: str = "") -> None:
-        unit = self.root / "build/unity_0_cxx.cxx"
-        unit.write_text(f'#include "{self.root}/new.cc"\n')
-        entry = {"file": str(unit), "directory": str(unit.parent), "command": f'c++ {flag} -o unit.o -c "{unit}"'}
-        self.write({"build/compile_commands.json": json.dumps([entry])})
+        entries = []
+        for number, source in enumerate(sorted(self.root.glob("*.cc"))):
+            unit = self.root / f"build/unity_{number}_cxx.cxx"
+            unit.write_text(f'#include "{source}"\n')
+            entries.append({"file": str(unit), "directory": str(unit.parent), "command": f'c++ {flag} -o unit.o -c "{unit}"'})
+        self.write({"build/compile_commands.json": json.dumps(entries)})
         done = subprocess.run([TIDY, CLANG_TIDY, "build", "new.cc", "new.h", *more_files], cwd=self.root, text=True, check=False,
                               env={**os.environ, "XDG_CACHE_HOME": str(self.folder / "cache")}, capture_output=True)
         self.assertIn(result, done.stdout, done.stderr)
@@ -46,6 +48,11 @@ class Tidy(unittest.TestCase):
         self.write({"new.h": WRONG.replace("Wrong", "Other")})
         self.expect("1 units failed")
         self.expect("1 units failed")
+
+    def test_a_new_header_is_checked_though_only_an_old_source_includes_it(self) -> None:
+        self.write({"old.cc": '#include "other.h"\n', "other.h": WRONG})
+        self.expect("1 units unchanged, 0 units passed")
+        self.expect("1 units failed", "other.h")
 
     def test_a_comment_counts(self) -> None:
         self.write({"new.h": "struct Other { Other(int); };  // NOLINT\n"})
