@@ -56,7 +56,7 @@ class Skips(unittest.TestCase):
         for test, line in lines.items():
             with self.subTest(test):
                 done = self.check(test)
-                self.assertEqual((done.returncode, done.stdout.count("NOT ALLOWED")), (1, 1))
+                self.assertEqual((done.returncode, done.stdout.count("NOT TESTED")), (1, 1))
                 self.assertIn(line, done.stdout)
                 self.assertEqual(self.check(test, line).returncode, 0)
 
