@@ -24,6 +24,8 @@ else()
   set(HOLDFAST_PROPERTY_CASES 100)
 endif()
 
+set(HOLDFAST_RUN_GOOGLETEST ${PROJECT_SOURCE_DIR}/cmake/run_googletest.sh)
+
 add_custom_target(tests)
 add_dependencies(tests holdfast holdfast-programs)
 
@@ -88,7 +90,8 @@ endfunction()
 
 # holdfast_test_part(NAME PROGRAM FILTER LABELS ... [TIMEOUT s]): the tests of a GoogleTest program that match the filter.
 function(holdfast_test_part name program filter)
-  holdfast_command_test(${name} ${ARGN} NEEDS ${program} COMMAND $<TARGET_FILE:${program}> --gtest_filter=${filter})
+  holdfast_command_test(${name} ${ARGN} NEEDS ${program}
+    COMMAND ${HOLDFAST_RUN_GOOGLETEST} $<TARGET_FILE:${program}> --gtest_filter=${filter})
   # GoogleTest ends with the status 0 even if it has skipped all tests.
   set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "PASSED  . 0 tests.\n.  SKIPPED . [^\n]*\n(.  SKIPPED . [^\n]*\n)*$")
 endfunction()
@@ -101,7 +104,7 @@ function(holdfast_test_each program filter)
   foreach(label IN LISTS ARG_LABELS)
     list(APPEND properties LABELS ${label})
   endforeach()
-  set_target_properties(${program} PROPERTIES CROSSCOMPILING_EMULATOR "${HOLDFAST_TEST_LAUNCHER}")
+  set_property(TARGET ${program} PROPERTY CROSSCOMPILING_EMULATOR ${HOLDFAST_TEST_LAUNCHER} ${HOLDFAST_RUN_GOOGLETEST})
   gtest_discover_tests(${program} TEST_FILTER ${filter} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 300 NO_PRETTY_VALUES
     PROPERTIES ${properties})
   holdfast_build_for_tests("${ARG_LABELS}" ${program})

@@ -146,6 +146,7 @@ endforeach()
 holdfast_command_test(ci_skips LABELS unit short COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/.ci/skips_test.py)
 holdfast_command_test(ci_tidy LABELS scenario clang-tidy COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/.ci/tidy_test.py)
 holdfast_command_test(dev_script LABELS unit short COMMAND ${here}/dev_test.py)
+holdfast_command_test(early_exit LABELS unit short COMMAND sh -c [[! "$0" true]] ${HOLDFAST_RUN_GOOGLETEST})
 if(HOLDFAST_SANITIZE)
   add_executable(sanitizer_mistakes ${PROJECT_SOURCE_DIR}/cmake/sanitizers/mistakes.cc)
   holdfast_command_test(sanitizer_reports LABELS scenario server sqlite short NEEDS sanitizer_mistakes
@@ -160,8 +161,13 @@ holdfast_command_test(nightly_slurm LABELS scenario COMMAND ${CMAKE_CURRENT_SOUR
 
 # add_command_test(NAME LABELS TIMEOUT_S ARGUMENT...): passes if `holdfast ARGUMENT...` does.
 function(add_command_test name labels timeout_s)
-  holdfast_command_test(${name} LABELS ${labels} TIMEOUT ${timeout_s}
-    COMMAND ${holdfast} ${ARGN} --out=${CMAKE_BINARY_DIR}/findings/${name})
+  set(out ${CMAKE_BINARY_DIR}/findings/${name})
+  set(command ${holdfast} ${ARGN} --out=${out})
+  # A campaign takes over the causes that its folder holds. Only nightly tests are meant to depend on earlier runs.
+  if(NOT "nightly" IN_LIST labels)
+    list(PREPEND command sh -c [[rm -rf "$0" && exec "$@"]] ${out})
+  endif()
+  holdfast_command_test(${name} LABELS ${labels} TIMEOUT ${timeout_s} COMMAND ${command})
 endfunction()
 
 # One job each: ctest -j spreads the tests.
@@ -200,7 +206,7 @@ foreach(entry etcd mariadb nats postgres redis rocksdb sqlite sqlite:litestream 
     list(APPEND flags --programs=${systems}/${name})
   endif()
   add_command_test(control_${name} "nightly;${system};${name}" 3600 run ${flags} --profile=control --duration=5m --jobs=2)
-  set_tests_properties(control_${name} PROPERTIES SKIP_REGULAR_EXPRESSION "there is no such folder|is not installed")
+  set_tests_properties(control_${name} PROPERTIES SKIP_REGULAR_EXPRESSION "--programs .*there is no such folder|${system} is not installed: ")
 endforeach()
 
 # Known defects show by their scripts, and Holdfast itself still finds those that have a stored plan.

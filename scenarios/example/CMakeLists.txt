@@ -18,4 +18,4 @@ holdfast_add_test(NAME restore_after_crash PLAN restore_after_crash.textproto)
 # The same campaign with a planted bug has to fail; otherwise the tests above would show nothing.
 holdfast_add_test(NAME planted_bug_is_found PROFILE snapshots PLANS 200 SEED 1 BUGS restore-merges-rows
   ARGUMENTS --no-minimize --keep-going=1)
-set_tests_properties(planted_bug_is_found PROPERTIES WILL_FAIL TRUE)
+set_tests_properties(planted_bug_is_found PROPERTIES PASS_REGULAR_EXPRESSION "code: ledger[.]")

@@ -69,7 +69,8 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             (copy / file).write_text(text)
         command = [holdfast, "run", *flags, f"--recipe={copy}"]
         if not mistake:
-            expect_pass(run_once([*command, "--faults=none", *([f"--duration={duration}"] if duration else ["--plans=1", "--seed=1"])]))
+            limit = [f"--duration={duration}"] if duration else ["--plans=1", "--seed=1"]
+            expect_pass(run_once([*command, "--faults=none", *limit]), " held in [1-9]")
         elif duration:
             expect_finding(run_once([*command, f"--duration={duration}", "--seed=1"]), mistake.finding, is_search=True)
         else:
