@@ -26,6 +26,7 @@ KeyId TransactionHistory::Key(std::string_view name, bool is_register) {
   if (key == kNone) {
     key = static_cast<KeyId>(keys_.size());
     keys_.push_back({.name = symbol, .is_register = is_register});
+    if (key % kKeysPerTable == 0) element_of_.emplace_back();
   }
   return key;
 }
@@ -33,8 +34,9 @@ KeyId TransactionHistory::Key(std::string_view name, bool is_register) {
 ElementId TransactionHistory::Element(KeyId key, std::string_view value) {
   const history::Symbol symbol = names_.Intern(value);
   constexpr Neighbours kNew = {kNone, kNone, kNone, kNone};
+  auto& table = element_of_[key / kKeysPerTable];
   ElementId& element =
-      element_of_.try_emplace(uint64_t{key} << 32 | symbol / kNew.size(), kNew).first->second[symbol % kNew.size()];
+      table.try_emplace(uint64_t{key} << 32 | symbol / kNew.size(), kNew).first->second[symbol % kNew.size()];
   if (element == kNone) {
     element = static_cast<ElementId>(elements_.size());
     elements_.push_back({key, symbol, BitsOf(value)});
@@ -123,11 +125,13 @@ std::string TransactionHistory::Describe(TransactionId id) const {
 }
 
 int64_t TransactionHistory::ByteCount() const {
+  size_t slots = 0;
+  for (const auto& table : element_of_) slots += table.capacity();
   return names_.ByteCount() +
          static_cast<int64_t>(transactions_.capacity() * (sizeof(Transaction) + sizeof(AccessRange)) +
                               accesses_.capacity() * sizeof(Access) + elements_read_.capacity() * sizeof(ElementId) +
                               keys_.capacity() * sizeof(KeyRecord) + elements_.capacity() * sizeof(ElementRecord) +
-                              element_of_.capacity() * (sizeof(uint64_t) + sizeof(Neighbours) + 1));
+                              slots * (sizeof(uint64_t) + sizeof(Neighbours) + 1));
 }
 
 }  // namespace holdfast::check

@@ -126,9 +126,11 @@ class TransactionHistory {
   std::vector<KeyId> key_of_name_;  // by symbol; kNone: no key
   std::vector<KeyRecord> keys_;
   std::vector<ElementRecord> elements_;
-  // By key and symbol of the value. Values that follow one another share an entry, which is then in the cache.
+  // By key and symbol of the value. Values that follow one another share an entry, which is then in the cache. Keys
+  // that follow one another share a table for the same reason: a workload of lists uses a few keys at a time.
   using Neighbours = std::array<ElementId, 4>;
-  absl::flat_hash_map<uint64_t, Neighbours> element_of_;
+  static constexpr KeyId kKeysPerTable = 64;
+  std::vector<absl::flat_hash_map<uint64_t, Neighbours>> element_of_;
   std::vector<Transaction> transactions_;
   std::vector<AccessRange> ranges_;  // by transaction
   std::vector<Access> accesses_;
