@@ -164,7 +164,8 @@ void AddDrillTally(const DrillTally& tally, DrillTally* total) {
     const std::string beginning = remark.substr(0, kRemarkBytesCompared);
     const auto is_alike = [&beginning](const auto& other) { return other.first.starts_with(beginning); };
     const bool has_room = std::count_if(total->remarks().begin(), total->remarks().end(), is_alike) < kRemarksAlikeMax;
-    if (has_room || total->remarks().contains(remark)) (*total->mutable_remarks())[remark] += times;
+    const bool is_kept = has_room || total->remarks().contains(remark);
+    (*total->mutable_remarks())[is_kept ? remark : "further notes that are like others are left out"] += times;
   }
 }
 

@@ -234,6 +234,16 @@ TEST_F(DrillTest, ARestoreThatSucceedsOnlyAtItsSecondRunIsNotExcused) {
   EXPECT_THAT(Finding(), HasSubstr("restore.command-fails"));
 }
 
+TEST_F(DrillTest, NoSingleFailureOfARestoreIsForgottenUnlessAFaultHasStruck) {
+  for (int failing = 1; failing <= 10; ++failing) {
+    site_ = ModelSite();
+    site_.after_restore = [left = failing](uint32_t, DrillSite::Server, DrillSite::Restored* restored) mutable {
+      if (--left == 0) *restored = {.state = DatabaseState()};
+    };
+    EXPECT_THAT(Finding(), HasSubstr("restore.command-fails")) << failing;
+  }
+}
+
 TEST_F(DrillTest, WhatTheOriginalLosesIsNotBlamedOnARestore) {
   for (const bool has_crashed : {true, false}) {
     site_ = ModelSite();

@@ -25,6 +25,17 @@ class RecipeDrill {
         targets_(record, &model_, &status_) {}
 
   absl::Status Run() {
+    RunSteps();
+    // An expiry that fails may do harm, but that it does none proves nothing.
+    if (!has_expired_) RowOf(Situation::kAfterExpiry, record_.tally())->clear_held();
+    return status_;
+  }
+
+ private:
+  using Drill = plan::Drill;
+  using Backup = RecipeTargets::Backup;
+
+  void RunSteps() {
     for (const plan::Step& step : record_.plan().steps()) {
       if (targets_.has_stopped()) break;
       const bool is_last = record_.IsUnpromised(step.drill());
@@ -32,15 +43,10 @@ class RecipeDrill {
       if (targets_.has_stopped()) break;
       record_.counters()->set_steps(++step_);
       CarryOut(step);
-      if (is_last || has_no_original_) return status_;
+      if (is_last || has_no_original_) return;
     }
     RestoreTheRest();
-    return status_;
   }
-
- private:
-  using Drill = plan::Drill;
-  using Backup = RecipeTargets::Backup;
 
   void CarryOut(const plan::Step& step) {
     switch (step.drill().action()) {
@@ -143,6 +149,7 @@ class RecipeDrill {
     const CommandRun& command = done->outcome.command;
     const uint32_t keep = std::max(step.drill().keep(), 1U);
     model_.OnExpiry(keep);
+    has_expired_ |= command.succeeded;
     if (command.succeeded || command.struck.empty()) {
       NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep),
                 done->lines);
@@ -248,6 +255,7 @@ class RecipeDrill {
   std::optional<uint32_t> kept_after_;  // the last period before the image of the server's files
   bool is_archived_ = false;            // The archive has all that was committed before the last period ended.
   bool has_no_original_ = false;
+  bool has_expired_ = false;  // An expiry has succeeded.
 };
 
 }  // namespace

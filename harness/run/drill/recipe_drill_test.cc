@@ -65,6 +65,14 @@ TEST(RecipeDrillTest, ARightRecipePassesAndMeetsEverySituation) {
   EXPECT_EQ(RunModelCampaign(Flaw::kNone, kOfDumps, 300).code, "");
 }
 
+TEST(RecipeDrillTest, NothingHoldsAfterAnExpiryThatNeverWorks) {
+  for (const Flaw flaw : {Flaw::kNone, Flaw::kExpiryFails}) {
+    ModelCampaign campaign = RunModelCampaign(flaw, kOfDumps, 10);
+    EXPECT_EQ(campaign.code, "");
+    EXPECT_EQ(RowOf(Situation::kAfterExpiry, &campaign.tally)->held() > 0, flaw == Flaw::kNone);
+  }
+}
+
 TEST(RecipeDrillTest, AnArchiveNeedsNoTimelines) {
   plan::BackupProcedure recipe = kWithArchive;
   recipe.has_timelines = false;

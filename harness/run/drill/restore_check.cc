@@ -31,8 +31,8 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Run(const Order& order) {
   absl::StatusOr<Attempt> attempt = Try(order, order.over_old ? Server::kAsItIs : server_, step);
   const bool is_struck = attempt.ok() && !attempt->restored.command.struck.empty();
   if (is_struck) record_->CountStruck(SituationOfRestore(fault));
-  if (attempt.ok() && !attempt->restored.command.succeeded && fault != plan::Drill::NO_FAULT) {
-    if (is_struck) record_->CountReported(SituationOfRestore(fault));
+  if (is_struck && !attempt->restored.command.succeeded) {
+    record_->CountReported(SituationOfRestore(fault));
     attempt = Try(order, record_->site().Procedure().restores_over_old ? Server::kAsItIs : server_, {});
   }
   if (attempt.ok() && !attempt->restored.command.succeeded) attempt = TryOtherServer(order, *std::move(attempt));
@@ -66,6 +66,12 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::TryOtherServer(const Order& 
   using Server = DrillSite::Server;
   const bool has_all = failed.has_all();
   if (!has_all && (server_ == Server::kBare || has_plain_restore_)) return failed;
+  // The guess is not the reason if a second run on the same kind of server is enough.
+  if (!has_all || !needs_objects_) {
+    absl::StatusOr<Attempt> again = Try(order, server_, {});
+    if (!again.ok()) return again;
+    if (again->restored.command.succeeded) return failed;
+  }
   absl::StatusOr<Attempt> other = Try(order, has_all ? Server::kAsItIs : Server::kBare, {});
   if (!other.ok()) return other;
   if (!other->is_right()) return failed;

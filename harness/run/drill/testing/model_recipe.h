@@ -26,6 +26,7 @@ class ModelRecipe final : public DrillSite {
     kExpiryRemovesBases,
     kExpiryRemovesOneMore,
     kKilledExpiryLeavesHalf,
+    kExpiryFails,
     kNoSync,
     kIgnoresTime,
     kStaysOnOldTimeline,
@@ -128,6 +129,7 @@ class ModelRecipe final : public DrillSite {
   }
 
   void Expire(uint32_t keep, bool is_complete, CommandRun* command) {
+    is_complete &= flaw_ != Flaw::kExpiryFails;
     command->succeeded = is_complete;
     if (flaw_ == Flaw::kExpiryRemovesOneMore) --keep;
     std::erase_if(stored_, [](const Stored& one) { return !one.is_listed; });
