@@ -33,8 +33,10 @@ constexpr int64_t kShowMsMin = 30'000;
 // At most this number of findings that are reported in the same form waits to be investigated. Further ones are
 // counted. It is more than one because a report can have two causes.
 constexpr int kAlikeMax = 2;
-// Findings that look like a known cause get at most this share of the time.
+// Findings that look like an earlier one get at most this share of the time, or so many runs for each new plan. The
+// plans that the minimiser tries are short, so both come to about the same.
 constexpr uint64_t kRepeatedShare = 4;
+constexpr int64_t kRepeatedRunsPerPlan = 2;
 
 uint64_t Milliseconds(std::chrono::steady_clock::duration duration) {
   return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
@@ -69,7 +71,10 @@ absl::Status RunningCampaign::Resume() {
   Settings* settings = state_.mutable_settings();
   if (options_.settings.plans() > 0) settings->set_plans(options_.settings.plans());
   if (options_.settings.duration_ms() > 0) settings->set_duration_ms(options_.settings.duration_ms());
-  if (options_.settings.has_use()) *settings->mutable_use() = options_.settings.use();
+  if (options_.settings.has_use()) {
+    options_.settings.mutable_use()->mutable_secret_variables()->MergeFrom(settings->use().secret_variables());
+    *settings->mutable_use() = options_.settings.use();
+  }
   const bool had_flags = !settings->flags().empty();
   *settings->mutable_flags() = options_.settings.flags();
   options_.settings = *settings;
@@ -207,7 +212,8 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
     }
     const bool is_same = SameReport(result, cause->result());
     PendingFinding found = PendingOf(trial, result, absl::StrCat("replay of ", ids[plan]), "");
-    cause->set_is_gone(!is_same);
+    cause->set_is_gone(false);
+    if (!is_same) Note(absl::StrCat(ids[plan], " stays open: its plan now fails in another way, which may hide it"));
     if (is_same && trial.plan().seed() == cause->minimal().plan().seed()) {
       CountPlan(found, &*cause);
       return false;
@@ -286,6 +292,7 @@ absl::Status RunningCampaign::RunNewPlans() {
 }
 
 void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, const TrialReport& report) {
+  runs_to_spare_ += kRepeatedRunsPerPlan;
   judged_above_.insert(number);
   while (!judged_above_.empty() && *judged_above_.begin() == state_.next()) {
     judged_above_.erase(judged_above_.begin());
@@ -430,7 +437,11 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
   if (same != nullptr) {
     same->set_reports(same->reports() + 1);
     // A regression plan stands for a defect of its own.
-    if (pending.profile() != kRegressions && !IsWorthInvestigating(*same)) return CountPlan(pending, same);
+    if (pending.profile() != kRegressions && !IsWorthInvestigating(*same)) {
+      if (IsKnown(*same, Context()))
+        Note("some plans that fail like a known cause were counted as it without being minimised");
+      return CountPlan(pending, same);
+    }
   } else {
     // Minimising takes its time, and until then somebody may want to see the plan.
     KeepAsFound(state_.mutable_pending(0));
@@ -440,8 +451,10 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
   if (listed != nullptr && !KnownCauses::IsExpired(*listed, Context().today))
     return JoinCause(pending, AsFound(pending));
   const absl::StatusOr<Finding> finding = InvestigateRun(pending, Investigation());
-  if (finding.ok()) return JoinCause(pending, *finding);
-  broken_ = finding.status();
+  broken_.Update(finding.status());
+  if (!finding.ok()) return;
+  runs_to_spare_ -= 1 + static_cast<int64_t>(finding->minimizing_runs);
+  JoinCause(pending, *finding);
 }
 
 // A report can have a second cause that hides behind the first. So some of the findings that look alike are made small
@@ -450,7 +463,9 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
 bool RunningCampaign::IsWorthInvestigating(const StoredCause& same_report) const {
   const uint64_t reports = same_report.reports();
   const bool is_due = (reports & (reports - 1)) == 0 || IsKnown(same_report, Context());
-  return is_due && state_.findings_ms() * kRepeatedShare <= SpentMs();
+  // Without a duration, the speed of the machine must not decide which causes the simulator gives.
+  const bool counts_runs = options_.system->capabilities().deterministic && !TimeLeft();
+  return is_due && (counts_runs ? runs_to_spare_ >= 0 : state_.findings_ms() * kRepeatedShare <= SpentMs());
 }
 
 void RunningCampaign::JoinCause(const PendingFinding& pending, const Finding& finding) {

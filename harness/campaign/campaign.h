@@ -109,6 +109,7 @@ class RunningCampaign {
   StoredCampaign state_;
   std::set<uint64_t> judged_above_;  // as in the state
   uint64_t broken_runs_ = 0;
+  int64_t runs_to_spare_ = 0;  // New plans add to these, and investigations use them up.
   Clock::time_point begun_;
   uint64_t spent_before_ms_ = 0;               // by the campaign, before it was resumed
   std::optional<uint64_t> investigate_at_ms_;  // as SpentMs

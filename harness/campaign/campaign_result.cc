@@ -100,6 +100,10 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
   for (const std::string& reason : shortcomings) campaign.add_notes(reason);
   for (const std::string& reason : state.tally().unknown_reasons()) campaign.add_notes("not decided: " + reason);
   if (const std::string avoided = AvoidanceText(state, context); !avoided.empty()) campaign.add_notes(avoided);
+  uint32_t known = 0;
+  for (const Cause& cause : campaign.causes()) known += cause.state() == Cause::KNOWN ? cause.times_seen() : 0;
+  if (known > 0)
+    campaign.add_notes(absl::StrCat("runs that ended at a known cause, and tested nothing after it: ", known));
   const Tally& tally = state.tally();
   const std::map<std::string, uint64_t> documented(tally.documented().begin(), tally.documented().end());
   for (const auto& [what, times] : documented) {

@@ -222,6 +222,17 @@ TEST_F(CampaignTest, TheNextCampaignKnowsWhatIsStillThereAndWhatIsGone) {
   EXPECT_THAT(Run(Folder("a"), SettingsOf(4, 4, {})).causes(), IsEmpty());
 }
 
+TEST_F(CampaignTest, ACauseIsNotGoneWhileItsPlanFailsInAnotherWay) {
+  Options options = DefaultOptions();
+  options.minimize_ms_max = 0;
+  const Campaign first = Run(Folder("a"), SettingsOf(1, 1, {"restore-merges-rows"}), options);
+  ASSERT_EQ(first.causes_size(), 1);
+  const Campaign second =
+      Run(Folder("a"), SettingsOf(1, 1, {"restore-merges-rows", "checkpoint-without-flush"}), options);
+  EXPECT_THAT(second.notes(), ::testing::Contains(HasSubstr(first.causes(0).id() + " stays open")));
+  for (const Cause& cause : second.causes()) EXPECT_NE(cause.state(), Cause::GONE);
+}
+
 TEST_F(CampaignTest, AKnownCauseIsNoFailureUntilItExpires) {
   const Campaign first = Run(Folder("a"), SettingsOf(1, 12, {"metadata-not-synced"}));
   ASSERT_EQ(first.causes_size(), 1);
@@ -236,6 +247,8 @@ TEST_F(CampaignTest, AKnownCauseIsNoFailureUntilItExpires) {
   ASSERT_EQ(accepted.causes_size(), 1);
   EXPECT_EQ(accepted.causes(0).state(), Cause::KNOWN);
   EXPECT_NE(accepted.verdict(), Campaign::FINDINGS);
+  EXPECT_THAT(accepted.notes(), ::testing::Contains(HasSubstr("without being minimised")));
+  EXPECT_THAT(accepted.notes(), ::testing::Contains(HasSubstr("tested nothing after it")));
   options.known = known("2020-01-01");
   const Campaign expired = Run(Folder("a"), SettingsOf(3, 4, {"metadata-not-synced"}), options);
   EXPECT_EQ(expired.causes(0).state(), Cause::NEW);

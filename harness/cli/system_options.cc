@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "harness/campaign/findings/shared_use.h"
 #include "harness/cli/systems_command.h"
 #include "harness/driver/driver_system.h"
 #include "harness/driver/host/programs.h"
@@ -136,6 +137,7 @@ std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
   use.set_durable(flags.durable);
   use.set_disk(flags.disk);
   *use.mutable_repositories() = {flags.repositories.begin(), flags.repositories.end()};
+  campaign::KeepSecretVariables(&use);
   return use;
 }
 

@@ -32,6 +32,7 @@ struct Finding {
   plan::Plan plan;       // as found
   Trial minimal;
   bool is_minimal = false;
+  size_t minimizing_runs = 0;
   run::Result result = {};  // of `minimal`, with history and timeline
   // The result of the same plan when all replicas are looked at after each change. A defect may show there long before
   // a judge would notice it, and in another form. Absent if no such run was made, or if it did not fail.

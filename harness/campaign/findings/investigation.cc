@@ -30,6 +30,7 @@ void MakeSmaller(const run::Result& result, const Options& options, Finding* fin
   if (!minimized.ok()) return Tell(options, absl::StrCat("not minimised: ", std::string(minimized.status().message())));
   finding->minimal = minimized->trial;
   finding->is_minimal = minimized->is_minimal;
+  finding->minimizing_runs = minimized->runs;
 }
 
 // Runs the minimal plan with everything recorded, until it fails as it did, at most so many times. Returns what it came

@@ -7,6 +7,9 @@
 
 namespace holdfast::campaign {
 
+// Sets `secret_variables`, so that a process with another environment masks the same.
+void KeepSecretVariables(SystemUse* use);
+
 // Sets `is_masked` if the commands had a secret.
 SystemUse SharedUse(SystemUse use);
 
