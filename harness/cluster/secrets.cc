@@ -20,11 +20,16 @@ constexpr size_t kTellingBytesMin = 6;
 constexpr size_t kPlainWordBytesMax = 11;
 
 struct SecretPattern {
-  SecretPattern(const std::string& text, bool is_for_traces)
-      : pattern(text, RE2::Latin1), is_for_traces(is_for_traces) {}  // The output of a program need not be UTF-8.
+  enum class Use {
+    kAnywhere,
+    kInTraces,
+    kUnlessPlace,  // The name is also a usual one for the place of a secret, as SSH_KEY is.
+  };
+  SecretPattern(const std::string& text, Use use)
+      : pattern(text, RE2::Latin1), use(use) {}  // The output of a program need not be UTF-8.
 
   const RE2 pattern;  // Its first group is the secret.
-  const bool is_for_traces;
+  const Use use;
 };
 
 const std::deque<SecretPattern>& SecretPatterns() {
@@ -37,6 +42,9 @@ const std::deque<SecretPattern>& SecretPatterns() {
       R"re((?:[\w.-]*(?:password|passwd|passphrase|secret|token|credentials?|apikey|(?:secret|api|access|account|)re"
       R"re(private|encryption|encrypt|master|cipher|app)[_-]?key|[_.-]pwd|[_.-]pw|[_-]auth|(?:db|pg|sql|ssh|ftp|mail|)re"
       R"re(smtp|gpg|zip|require|root|admin|user|backup|[_.-])pass)\d?|pass|pw))re";
+  static const std::string vague_name =
+      R"re((?:\w*(?:PASSWORD|PASSWD|PASSPHRASE|SECRET|TOKEN|_PASS)_\w+|\w+_KEY|\w+PASS|\w*(?:DB|PG|SQL)PWD))re";
+  static const std::string sql = R"re((?i)\b(?:password|identified(?: with \w+)? by)[ (]+)re";
   static const std::string same_command = R"re(\b[^\n;|&]*?)re";
   static const std::string mysql = R"re(\b(?:mysql|maria|xtrabackup|innobackupex|7z)\w*)re";
   static const auto* const patterns = [] {
@@ -49,7 +57,16 @@ const std::deque<SecretPattern>& SecretPatterns() {
              R"re((?i)(?:^|[^\w.-]))re" + name + R"re([ \t]+=[ \t]*)re" + word,
              R"re((?i)(?:^|[^\w.-]))re" + name + R"re(["']:[ \t]*("[^"\n]*"|'[^'\n]*'))re",
              R"re((?im)^[ \t]*)re" + name + R"re(:[ \t]+(\S+)[ \t]*$)re",
-             std::string(R"re((?i)\b(?:password|identified(?: with \w+)? by)[ (]+('[^'\n]*'))re"),
+             sql + R"re(('[^'\n]*'|'[^'\n]+\.\.\.))re",            // psql cuts long statements.
+             sql + R"re(('(?:\\'|"'")'[^'\n]+'(?:\\'|"'")'?))re",  // The statement itself is quoted.
+             std::string(R"re((?i)\bidentified(?: with \w+)? by +(\\?"[^"\n]+"))re"),
+             // This is a line of .pgpass.
+             std::string(
+                 R"re((?:^|[\s'"])[\w.*-]+:(?:\d{4,5}|\*):(?:[A-Za-z_][\w-]*|\*):[\w*-]+:([^\s'":]+)(?:$|[\s'"]))re"),
+             R"re(\s-pass(?:in|out)[ \t]+)re" + word,
+             R"re(\baws_secret_access_key[ \t]+\b)re" + word,
+             R"re(\b(?:un)?zip)re" + same_command + R"re(\s-P[ \t]*)re" + word,
+             std::string(R"re(['"]-u ?\S+ -p([^\s'"]+))re"),
              std::string(R"re(\w://[^\s/:@]*:([^\s/]+)@)re"),
              std::string(R"re(\w://[^\s/:@\[]*:(\d*[^\s\d/]\S*)@)re"),
              mysql + same_command + R"re(\s-p)re" + word,
@@ -58,21 +75,27 @@ const std::deque<SecretPattern>& SecretPatterns() {
              R"re(\b(?:mongo\w*|mydumper|myloader|sshpass))re" + same_command + R"re(\s-p[ \t]*)re" + word,
              R"re(\b(?:redis|valkey)-cli)re" + same_command + R"re(\s-a[ \t]+)re" + word,
              R"re(\bopenssl)re" + same_command + R"re(\s-[kK][ \t]+)re" + word,
-             R"re(\b(?:curl|etcdctl))re" + same_command + R"re(\s(?:-u|--user)[ =]['"]?[^\s:]+:([^\s'"]+))re",
+             R"re(\b(?:curl|etcdctl))re" + same_command + R"re(\s(?:-u ?|--user[ =])['"]?[^\s:]+:([^\s'"]+))re",
              std::string(R"re((?i)\b(?:authorization:[ \t]*\w+|x-[\w-]*(?:key|token):)[ \t]+([^\s'"]+))re"),
              std::string(R"re(\b((?:AKIA|ASIA)[A-Z0-9]{16}|gh[pousr]_\w{30,}|github_pat_\w{30,}|glpat-[\w-]{20,}|)re"
                          R"re(xox[abprs]-[\w-]{10,}|AGE-SECRET-KEY-\w+))re"),
              std::string(R"re((?:hooks\.slack\.com/services/|discord\.com/api/webhooks/|[?&]sig=)([\w/%+=-]+))re"),
              std::string(R"re((?s)-----BEGIN [A-Z ]*PRIVATE KEY-----(.+?)(?:-----END|$))re"),
          }) {
-      all->emplace_back(pattern, /*is_for_traces=*/false);
+      all->emplace_back(pattern, SecretPattern::Use::kAnywhere);
     }
     for (const std::string& pattern : {
              R"re((?i)\s')re" + name + "=" + quoted_rest,
              R"re((?i)\s)re" + name + "=" + bare_rest,
              mysql + R"re([^\n]*?\s-p)re" + bare_rest,
          }) {
-      all->emplace_back(pattern, /*is_for_traces=*/true);
+      all->emplace_back(pattern, SecretPattern::Use::kInTraces);
+    }
+    for (const std::string& pattern : {
+             R"re(\b)re" + vague_name + "=" + word,
+             R"re(\b(?:export|env)[ \t]+')re" + vague_name + "=" + quoted_rest,
+         }) {
+      all->emplace_back(pattern, SecretPattern::Use::kUnlessPlace);
     }
     return all;
   }();
@@ -93,16 +116,21 @@ bool IsInTrace(std::string_view text, size_t place) { return text[text.rfind('\n
 // Returns the secrets as parts of the text. They may overlap.
 std::vector<std::string_view> FindSecrets(std::string_view text) {
   static const RE2 kSwitch(R"re(^\s?--(?:no|skip|ask|insecure-no)-[\w-]+\s)re", RE2::Latin1);  // It takes no value.
+  static const RE2 kPlace(
+      R"re((?i)^[^=]*(?:(?:_file|_path|_dir|_command|_cmd|_id|_name|bypass)=|=["']?[~.]*/[\w./-]+["']?$))re",
+      RE2::Latin1);
   const re2::StringPiece whole(text.data(), text.size());
   std::vector<std::string_view> found;
-  for (const auto& [pattern, is_for_traces] : SecretPatterns()) {
+  for (const auto& [pattern, use] : SecretPatterns()) {
     std::array<re2::StringPiece, 2> match;
     for (size_t from = 0; pattern.Match(whole, from, whole.size(), RE2::UNANCHORED, match.data(), match.size());) {
       const std::string_view secret(match[1].data(), match[1].size());
       const auto begin = static_cast<size_t>(secret.data() - text.data());
-      const bool is_secret =
-          is_for_traces ? IsInTrace(text, begin) : !IsNoSecret(secret) && !RE2::PartialMatch(match[0], kSwitch);
-      if (is_secret && !secret.starts_with(kSecretMask)) found.push_back(secret);
+      const bool is_secret = use == SecretPattern::Use::kInTraces
+                                 ? IsInTrace(text, begin)
+                                 : !IsNoSecret(secret) && !RE2::PartialMatch(match[0], kSwitch);
+      const bool is_place = use == SecretPattern::Use::kUnlessPlace && RE2::PartialMatch(match[0], kPlace);
+      if (is_secret && !is_place && !secret.starts_with(kSecretMask)) found.push_back(secret);
       from = begin + secret.size();
     }
   }

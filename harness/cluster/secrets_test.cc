@@ -44,6 +44,15 @@ TEST(SecretsTest, WhatIsRecognisablyASecretIsMasked) {
       {"+ mysqldump '-pa!b' shop", "+ mysqldump '-p***' shop"},
       {"+ DB_PASS=a&b mysql -pa;b shop", "+ DB_PASS=*** mysql -p*** shop"},
       {"sh -c 'PGPASSWORD=abc pg_dump shop'", "sh -c 'PGPASSWORD=*** pg_dump shop'"},
+      {R"(+ psql -c 'alter role a password '\''abc'\'';')", "+ psql -c 'alter role a password ***;'"},
+      {R"(mysql -e 'create user a identified by "abc"')", "mysql -e 'create user a identified by ***'"},
+      {"LINE 1: alter role a password 'abc...", "LINE 1: alter role a password ***"},
+      {"DB_PASSWORD_PROD=a BACKUP_KEY='b c' DBPWD=d MYPASS=e",
+       "DB_PASSWORD_PROD=*** BACKUP_KEY=*** DBPWD=*** MYPASS=***"},
+      {"+ echo 'localhost:5432:*:me:abc'", "+ echo 'localhost:5432:*:me:***'"},
+      {"OPTS='-uroot -pabc'; curl -ume:abc", "OPTS='-uroot -p***'; curl -ume:***"},
+      {"openssl rsa -passin pass:abc; zip -P abc x", "openssl rsa -passin ***; zip -P *** x"},
+      {"aws configure set aws_secret_access_key abc", "aws configure set aws_secret_access_key ***"},
       {"PGPASSWORD=postgres pg_dump postgres", "PGPASSWORD=*** pg_dump postgres"}};
   for (const auto& [text, masked] : texts) {
     EXPECT_EQ(WithoutSecrets(text), masked);
@@ -57,7 +66,8 @@ TEST(SecretsTest, OtherTextStays) {
         "restic --password-file=/etc/key --password-command cat", "mysql -p shop; mkdir -p /var/backups",
         "Access denied for user 'root' (using password: YES)", "password authentication failed for user \"me\"",
         "pg_dump --no-password --format=c", "pg_dump --no-password shop", "https://example.org:8443/a@b",
-        "mysql -P3306 --protocol=tcp", "bypass=1"}) {
+        "mysql -P3306 --protocol=tcp", "bypass=1", "SSH_KEY=~/.ssh/id RESTIC_PASSWORD_FILE=key BYPASS=1",
+        "password_encryption=md5", "from fe80:1234:abcd:1:2:3:4:5"}) {
     EXPECT_EQ(WithoutSecrets(text), text);
   }
 }
