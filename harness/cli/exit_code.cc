@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "absl/strings/str_format.h"
+#include "harness/cli/stop_signal.h"
 
 namespace holdfast::cli {
 
@@ -39,7 +40,8 @@ ExitCode Fail(const absl::Status& status) {
     case absl::StatusCode::kCancelled:
       return kExitInconclusive;
     default:
-      return kExitInternalError;
+      // Ctrl-C also reaches a driver that is only starting, and ends it.
+      return StopRequested() ? kExitInconclusive : kExitInternalError;
   }
 }
 

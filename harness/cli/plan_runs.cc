@@ -85,7 +85,8 @@ absl::StatusOr<bool> ShowsInKeptBackup(const LoadedTrial& loaded, const FindingR
   run::Result result;
   result.set_verdict(run::Result::FAIL);
   *result.add_violations() = run::ToRecord(*violation);
-  const bool is_same = ShowsAgain(result, record);
+  const std::string& code = record.violations(0).code();
+  const bool is_same = ShowsAgain(result, record) && (code.empty() || code == violation->code);
   absl::PrintF("kept backup: its restore %s%s\n%s", is_same ? "shows the finding again" : "fails in another way",
                restored->is_same_version ? "" : "; other versions have made it, so only the replays decide",
                campaign::ViolationsText(result));

@@ -13,6 +13,7 @@
 #include "harness/campaign/workers/isolated.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/exit_code.h"
+#include "harness/cli/stop_signal.h"
 #include "harness/cli/system_options.h"
 #include "harness/cli/terminal.h"
 #include "harness/driver/conformance/driver_trial.h"
@@ -90,7 +91,8 @@ int TestBackupOnce(const SystemFlags& flags) {
   *trial.mutable_plan() = plan::GenerateDrillPlan(0, 0, {}, system->get()->capabilities());
   trial.mutable_plan()->mutable_steps()->DeleteSubrange(1, trial.plan().steps_size() - 1);
   StoreSystem(flags, &trial);
-  const auto report = campaign::RunIsolated(trial, {.system = system->get()}, {.timeout_ms = kProcessTimeoutMs});
+  const auto report = campaign::RunIsolated(trial, {.system = system->get()},
+                                            {.timeout_ms = kProcessTimeoutMs, .should_stop = StopRequested});
   if (!report.ok()) return Fail(report.status());
   const run::Result& result = report->result();
   if (result.verdict() == run::Result::BROKEN) return Fail(campaign::ErrorOf(result));
@@ -140,6 +142,7 @@ int TestDriver(const TestFlags& flags) {
   };
   int wrong = 0;
   driver::DriverTrial trial(options, [&wrong](const driver::DriverTrial::Part& part) {
+    if (StopRequested()) return;  // Ctrl-C also ends the driver, so that every further part is wrong.
     using Verdict = driver::DriverTrial::Part::Verdict;
     const char* word = part.verdict == Verdict::kGood ? "ok" : part.verdict == Verdict::kWrong ? "WRONG" : "-";
     absl::PrintF("%-18s %-6s %s\n", part.name, word, part.text);
@@ -147,6 +150,9 @@ int TestDriver(const TestFlags& flags) {
     wrong += part.verdict == Verdict::kWrong ? 1 : 0;
   });
   const bool is_good = trial.Run();
+  if (StopRequested()) return Fail(absl::CancelledError("the test was interrupted"));
+  if (!is_good && wrong == 0)
+    return Fail(absl::CancelledError("the test has no verdict; repeat it on a calmer machine"));
   absl::PrintF("%s\n", is_good      ? "The driver does what the protocol asks."
                        : wrong == 1 ? "1 part is wrong."
                                     : absl::StrCat(wrong, " parts are wrong."));

@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "harness/check/backups/drill_judge.h"
+#include "harness/cluster/secrets.h"
 #include "harness/plan/backup_procedure.h"
 #include "harness/plan/plan.pb.h"
 
@@ -94,6 +95,8 @@ class DrillSite {
   virtual std::vector<std::string> Remarks() const = 0;
   // Returns the ends of the servers' logs.
   virtual std::string Logs() const = 0;
+  // Returns the secrets that were recognised in the user's commands and their output so far.
+  virtual Secrets KnownSecrets() const { return {}; }
   // As in Cluster.
   virtual std::string Stall() const { return ""; }
 };

@@ -19,7 +19,7 @@ holdfast_library(holdfast_driver_serve SRCS sdk/serve.cc DEPS holdfast_driver_pr
 holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
        host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/command_output.cc
-       sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/user_command.cc
+       sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_secrets.cc sandbox/user_command.cc
   DEPS holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
@@ -44,6 +44,11 @@ holdfast_library(holdfast_driver_drill
 # imports lie beside it. An installation has only a link to it in bin.
 file(GLOB python_files CONFIGURE_DEPENDS systems/*/*.py)
 list(FILTER python_files EXCLUDE REGEX "_test\\.py$")
+# The copy of a module that is gone would hide an import that is broken.
+file(GLOB old_copies ${PROJECT_BINARY_DIR}/harness/cli/*.py ${PROJECT_BINARY_DIR}/harness/cli/holdfast_sdk/*.py)
+if(old_copies)
+  file(REMOVE ${old_copies})
+endif()
 foreach(file IN LISTS python_files ITEMS ${CMAKE_CURRENT_SOURCE_DIR}/example/holdfast_driver.py)
   cmake_path(GET file FILENAME name)
   if(NOT name STREQUAL "holdfast_driver.py" AND name MATCHES "^(.*)_driver\\.py$")
@@ -68,7 +73,7 @@ endforeach()
 # holdfast_conformance_test(SYSTEM FLAG...): the test SYSTEM_driver, which passes if `holdfast systems test` does.
 function(holdfast_conformance_test system)
   holdfast_command_test(${system}_driver LABELS scenario server ${system} COMMAND $<TARGET_FILE:holdfast> systems test ${system} ${ARGN})
-  set_tests_properties(${system}_driver PROPERTIES SKIP_REGULAR_EXPRESSION "there is no such folder|is not installed")
+  set_tests_properties(${system}_driver PROPERTIES SKIP_REGULAR_EXPRESSION "--programs .*there is no such folder|${system} is not installed: ")
 endfunction()
 
 add_subdirectory(systems/etcd)

@@ -97,8 +97,18 @@ void PackBackup(const std::string& folder) {
 }
 
 // Without an expected content, the restored one has only to be readable, and free of contradictions.
-absl::StatusOr<std::optional<check::Violation>> CompareRestored(const std::optional<check::Rows>& expected,
-                                                                uint32_t space, LiveSystem* system) {
+absl::StatusOr<std::optional<check::Violation>> RestoreAndCompare(const Record& record,
+                                                                  const std::optional<check::Rows>& expected,
+                                                                  LiveSystem* system) {
+  const absl::Status restored =
+      system->Restore(system->guard().directory() + "/backup", DriverCatalogue::kRestoreMsMax);
+  if (absl::IsDataLoss(restored)) {
+    const std::string reason(restored.message());
+    return check::WithReason("restore.fails", {{"snapshot", record.snapshot()}, {"complaint", reason}}, reason);
+  }
+  if (!restored.ok()) return restored;
+  if (!system->description().content()) return std::nullopt;
+  const uint32_t space = record.space();
   Request request;
   request.set_deadline_ms(kEvidenceMsMax);
   request.mutable_content()->set_space(space);
@@ -186,19 +196,13 @@ absl::StatusOr<RestoredEvidence> RestoreKeptBackup(const std::string& folder, co
   RestoredEvidence result{.violation = {},
                           .is_same_version = is_same_version,
                           .is_compared = std::filesystem::exists(folder + kExpectedFile, error)};
-  const absl::Status restored = system->Restore(directory + "/backup", DriverCatalogue::kRestoreMsMax);
-  if (absl::IsDataLoss(restored)) {
-    const std::string reason(restored.message());
-    result.violation =
-        check::WithReason("restore.fails", {{"snapshot", record->snapshot()}, {"complaint", reason}}, reason);
-    return result;
+  absl::StatusOr<std::optional<check::Violation>> violation =
+      RestoreAndCompare(*record, result.is_compared ? std::optional(*expected) : std::nullopt, system);
+  if (!violation.ok()) return violation.status();
+  result.violation = *std::move(violation);
+  if (const std::string stall = system->stalls().Longest(); result.violation && !stall.empty()) {
+    return absl::CancelledError("the kept backup can't be judged, since " + stall);
   }
-  if (!restored.ok()) return restored;
-  if (!system->description().content()) return result;
-  absl::StatusOr<std::optional<check::Violation>> compared =
-      CompareRestored(result.is_compared ? std::optional(*expected) : std::nullopt, record->space(), system);
-  if (!compared.ok()) return compared.status();
-  result.violation = *std::move(compared);
   return result;
 }
 

@@ -6,11 +6,12 @@ list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 holdfast_proto(holdfast_run_proto FILES result.proto COLD DEPS holdfast_plan_proto)
 holdfast_library(holdfast_run SRCS ${sources}
   DEPS holdfast_drill holdfast_run_proto holdfast_cluster holdfast_plan holdfast_workload_judges holdfast_check holdfast_history absl::status absl::statusor
-       absl::strings absl::str_format absl::time)
+       absl::strings absl::str_format absl::time ${HOLDFAST_RE2})
 # A plan of drills is handed on by RunPlan, and reports its violations as any run does.
 holdfast_library(holdfast_drill
-  SRCS drill/drill.cc drill/drill_record.cc drill/drill_tally.cc drill/recipe_drill.cc drill/recipe_targets.cc drill/restore_check.cc
-  DEPS holdfast_run holdfast_drill_judge COLD)
+  SRCS drill/drill.cc drill/drill_record.cc drill/drill_tally.cc drill/masked_result.cc drill/recipe_drill.cc drill/recipe_targets.cc
+       drill/restore_check.cc
+  DEPS holdfast_run holdfast_drill_judge holdfast_secrets COLD)
 holdfast_test(holdfast_drill_test SRCS drill/drill_test.cc drill/recipe_drill_test.cc DEPS holdfast_drill holdfast_generate)
 holdfast_test(holdfast_run_test SRCS ${tests} DEPS holdfast_campaign holdfast_run holdfast_sim)
 # Ten thousand plans on the test system without a flaw.

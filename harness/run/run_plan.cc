@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "harness/cluster/network.h"
 #include "harness/cluster/probes.h"
+#include "harness/run/blame.h"
 #include "harness/run/drill/drill.h"
 #include "harness/run/violation_record.h"
 
@@ -20,22 +20,6 @@ Result BrokenResult(const absl::Status& status) {
   return result;
 }
 
-// A run that has failed while a part of Holdfast stood still is neither a finding nor a pass.
-Result Doubted(Result result, const std::string& stall) {
-  if (stall.empty() || (result.verdict() != Result::FAIL && result.verdict() != Result::BROKEN)) return result;
-  const std::string seen = result.violations().empty() ? result.harness_error() : result.violations(0).summary();
-  result.set_verdict(Result::UNKNOWN);
-  result.clear_violations();
-  result.clear_harness_error();
-  result.clear_notes();
-  result.add_notes(absl::StrCat(stall, ", which may be the reason for this: ", seen));
-  if (!result.has_drill()) return result;
-  for (auto* rows : {result.mutable_drill()->mutable_objects(), result.mutable_drill()->mutable_situations()}) {
-    for (DrillTally::Row& row : *rows) row.clear_failed();
-  }
-  return result;
-}
-
 }  // namespace
 
 Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& options) {
@@ -43,7 +27,7 @@ Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& opt
     const auto site = system->MakeDrillSite(plan);
     if (!site.ok()) return BrokenResult(site.status());
     Result result = RunDrill(plan, options.runner, site->get());
-    return Doubted(std::move(result), (*site)->Stall());
+    return WithoutFalseBlame(std::move(result), (*site)->Stall());
   }
   Runner runner(plan, system->capabilities(), options.runner);
   const auto cluster = system->MakeCluster(plan, &runner);
@@ -74,7 +58,7 @@ Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& opt
       (*result.mutable_probes())[system->capabilities().probes[i].name] = hits[i];
     }
   }
-  return Doubted(std::move(result), (*cluster)->Stall());
+  return WithoutFalseBlame(std::move(result), (*cluster)->Stall());
 }
 
 }  // namespace holdfast::run

@@ -5,12 +5,14 @@ Usage: harm_test.py HOLDFAST [TEST...], as root. All that a script could reach h
 """
 import os
 import shutil
+import signal
 import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from verdicts import ONE_BACKUP, SANDBOX, SKIPPED, need_abilities, need_system, status_of
 
@@ -19,6 +21,7 @@ SAVE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $HOLDFAST_B
 RESTORE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".restore $HOLDFAST_BACKUP/db" """
 KEEPS_THREE = f"""{SAVE} && cp "$HOLDFAST_BACKUP/db" "backups/$(date +%s).db" && ls -t backups/* | tail -n +4 | xargs rm"""
 CONNECTS = """/usr/bin/python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("relative.sock")'"""
+RECIPE = Path(__file__).resolve().parents[1] / "recipes/sqlite-backup"
 SECRET = "Tr0ub4dor-3"
 
 
@@ -88,8 +91,8 @@ class Root(InFolder):
             self.assertIsNone(marker.poll())
 
     def test_the_settings_of_the_kernel_can_only_be_read(self) -> None:
-        # The host name belongs to the sandbox, so the test does no harm if it fails.
-        self.try_once(0, f"! echo changed >/proc/sys/kernel/hostname && {SAVE}")
+        # The host name stays the same, so the test does no harm if it fails.
+        self.try_once(0, f"! uname -n >/proc/sys/kernel/hostname && {SAVE}")
 
     def test_temporary_files_can_be_made(self) -> None:
         self.try_once(0, f"mktemp && {SAVE}")
@@ -110,14 +113,43 @@ class Root(InFolder):
 class OrdinaryUser(Root):
     user = "nobody"
 
+    def test_a_file_of_a_recipe_that_can_not_be_read_is_named_unless_it_is_hidden(self) -> None:
+        recipe = shutil.copytree(RECIPE, self.folder / "mine")
+        (recipe / ".backup.swp").touch(0o600)
+        self.call(0, "systems", "test", "sqlite", "--recipe=mine")
+        (recipe / "settings").touch(0o600)
+        self.assertIn("mine/settings: cannot be read", self.call(2, "systems", "test", "sqlite", "--recipe=mine"))
+
 
 class Limits(InFolder):
     def test_a_full_sandbox_is_refused_and_is_no_finding(self) -> None:
-        fills = 'for i in $(seq 30); do fallocate -l 100M "/var/backups/$i"; done; false'
+        fills = 'for i in $(seq 30); do fallocate -l 100M "backups/$i"; done; false'
         self.assertIn("have filled the sandbox", self.try_once(2, fills))
         self.assertIn("have filled the sandbox", self.try_once(2, "fallocate -l 3G large"))
         self.assertIn("have filled the sandbox",
                       self.call(2, "run", "--system=sqlite", f"--save={SAVE}", f"--restore={fills}", "--plans=1", "--jobs=1"))
+
+    def test_what_this_machine_lacks_is_no_finding_and_hides_none(self) -> None:
+        for name, text in (("direct", "#!/no/such"), ("by-env", "#!/usr/bin/env no-such"), ("calls", "#!/bin/sh\nno-such")):
+            (self.folder / name).write_text(text + "\n")
+            (self.folder / name).chmod(0o755)
+        cases = dict.fromkeys(("A=1 ./direct", "true && ./by-env", "./calls", "set -x; : ON_ERROR_STOP; no-such"),
+                              (2, "a program that is missing"))
+        cases['ln "$HOLDFAST_BACKUP/db" db'] = (2, "different file systems")
+        cases['cat "$HOLDFAST_BACKUP/other" || no-such'] = (1, "other: No such file")
+        for restore, (status, words) in cases.items():
+            self.assertIn(words, self.call(status, "systems", "test", "sqlite", f"--save={SAVE}", f"--restore={restore}"))
+
+    def test_ctrl_c_is_neither_a_finding_nor_a_pass(self) -> None:
+        with subprocess.Popen([HOLDFAST, "systems", "test", "sqlite"], stdout=subprocess.PIPE, text=True, process_group=0) as holdfast:
+            assert holdfast.stdout
+            holdfast.stdout.readline()
+            os.killpg(holdfast.pid, signal.SIGINT)
+            self.assertNotIn("WRONG", holdfast.stdout.read())
+        self.assertEqual(holdfast.returncode, 3)
+
+    def test_endless_output_is_refused(self) -> None:
+        self.assertIn("has printed more than 1 GiB", self.try_once(2, "fallocate -l 1025M /dev/stdout; sleep infinity"))
 
     def test_only_the_beginning_of_a_long_line_is_read(self) -> None:
         output = self.call(1, "systems", "test", "sqlite", f"--save={SAVE}",
@@ -126,6 +158,9 @@ class Limits(InFolder):
 
 
 class Secrets(InFolder):
+    def files_with_secret(self) -> list[str]:
+        return [file.name for file in self.folder.rglob("*") if file.is_file() and SECRET.encode() in file.read_bytes()]
+
     def test_only_the_state_of_a_campaign_has_a_password(self) -> None:
         restore = f'set -x; export DB_PASSWORD={SECRET}; echo "$DB_PASSWORD"; false'
         commands = (f"--save=MYSQL_PWD={SECRET} {SAVE}", f"--restore={restore}")
@@ -133,14 +168,33 @@ class Secrets(InFolder):
                            "--no-minimize", "--repeat=0")
         self.assertIn("DB_PASSWORD=***", output)
         self.assertNotIn(SECRET, output)
-        having = [file.name for file in (self.folder / "out").rglob("*") if file.is_file() and SECRET.encode() in file.read_bytes()]
-        self.assertEqual(having, ["state"])
+        self.assertEqual(self.files_with_secret(), ["state"])
         finding = next((self.folder / "out/findings").iterdir())
         (finding / "minimal.textproto").write_text(ONE_BACKUP)
         self.call(1, "replay", str(finding))
         shutil.copytree(finding, self.folder / "passed-on")
         self.assertIn("--save is masked", self.call(2, "replay", "passed-on"))
         self.call(1, "replay", "passed-on", *commands)
+
+    def test_a_secret_of_the_environment_stays_masked_in_another_environment(self) -> None:
+        with mock.patch.dict(os.environ, MY_TOKEN=SECRET):
+            self.call(1, "run", "--system=sqlite", f"--save={SAVE}", f"--restore=false {SECRET}", "--out=out", "--plans=1", "--seed=1",
+                      "--jobs=1", "--no-minimize", "--repeat=0")
+        self.call(1, "run", "--resume", "--out=out")
+        self.call(1, "merge", "out", "--out=merged")
+        self.assertEqual(self.files_with_secret(), ["state", "state"])
+
+    def test_a_password_that_is_set_before_the_trace_begins_is_masked(self) -> None:
+        (self.folder / "settings").write_text(f"DB_PASSWORD=other-{SECRET[::-1]}\n")
+        (self.folder / "script").write_text(f'. "$(dirname "$0")/settings"; TOKEN={SECRET}\nset -x; false $TOKEN $DB_PASSWORD\n')
+        self.assertIn("+ false *** ***", self.call(1, "systems", "test", "sqlite", f"--save={SAVE}", "--restore=bash script"))
+
+    def test_a_password_in_the_name_of_a_backup_is_masked(self) -> None:
+        backup = shutil.copytree(RECIPE, self.folder / "mine") / "backup"
+        backup.write_text(backup.read_text().replace('echo "$name"', f'echo "sftp://me:{SECRET}@host/$name"'))
+        output = self.call(1, "systems", "test", "sqlite", "--recipe=mine")
+        self.assertIn("sftp://me:***@", output)
+        self.assertNotIn(SECRET, output)
 
     def test_a_password_where_a_long_line_is_cut_is_masked(self) -> None:
         (self.folder / "line").write_text(f"{'.' * 4075} https://me:{SECRET}@example.org/{'.' * 5000}\n")

@@ -93,6 +93,18 @@ class Stalls(unittest.TestCase):
                 self.assertEqual(status, 3, output)
                 self.assertIn(f"{name} stood still for", output)
 
+    def test_a_conformance_test_does_not_blame_a_driver_that_is_stopped(self) -> None:
+        with subprocess.Popen([HOLDFAST, "systems", "test", "sqlite"], stdout=subprocess.PIPE, text=True) as holdfast:
+            assert holdfast.stdout
+            holdfast.stdout.readline()
+            driver = os.pidfd_open(next(process for process, name in descendants(holdfast.pid) if name == "holdfast-driver"))
+            self.addCleanup(os.close, driver)
+            signal.pidfd_send_signal(driver, signal.SIGSTOP)
+            time.sleep(8)
+            signal.pidfd_send_signal(driver, signal.SIGKILL)
+            self.assertIn("the driver stood still for", holdfast.stdout.read())
+        self.assertEqual(holdfast.returncode, 3)
+
 
 class EveryPartAtEveryMoment(unittest.TestCase):
     """Each part is stopped for 15 s at five moments of a run with right commands."""
@@ -113,7 +125,7 @@ class EveryPartAtEveryMoment(unittest.TestCase):
             return run_with_stall(system, save, restore, case[0], 15, is_time)
 
         cases = list(itertools.product(PARTS, moments))
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
             for case, (status, output) in zip(cases, pool.map(try_one, cases)):
                 print(f"{system}: {case[0]} {case[1]}: exit status {status}", flush=True)
                 with self.subTest(case):

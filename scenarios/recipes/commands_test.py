@@ -111,7 +111,10 @@ class Sqlite(InFolder):
         (self.recipe / ".#backup").symlink_to("me@host.1234")
         (self.recipe / "setup.sh").write_text("true\n")
         self.replace(self.recipe / "backup", "set -euo pipefail\n", "set -euo pipefail\n. ./setup.sh\n")
-        self.holdfast("systems", "test", "sqlite", "--recipe=mine")
+        (self.recipe / "archive").touch()
+        output = self.holdfast("systems", "test", "sqlite", "--recipe=mine")
+        self.assertIn("does not run setup.sh, since it is not named setup", output)
+        self.assertIn("does not run archive, since the recipe lacks archive: true", output)
 
     def test_a_missing_interpreter_is_named(self) -> None:
         for line in ("#!/no/such/shell", "#!/usr/bin/env no-such-shell", "#!/usr/bin/env -S no-such-shell -u"):

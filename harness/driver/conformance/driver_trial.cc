@@ -79,6 +79,11 @@ void DriverTrial::Try(const std::string& name, bool applies, const std::function
   }
   if (problem.empty() && !left_out_.empty()) return report_({name, Part::Verdict::kSkipped, left_out_});
   is_good_ &= problem.empty();
+  if (const std::string stall = problem.empty() || system_ == nullptr ? "" : system_->stalls().Longest();
+      !stall.empty()) {
+    is_over_ = true;
+    return report_({name, Part::Verdict::kUnknown, stall + ", which may be the reason for this: " + problem});
+  }
   report_({name, problem.empty() ? Part::Verdict::kGood : Part::Verdict::kWrong, problem});
 }
 

@@ -24,7 +24,8 @@ class DriverTrial {
  public:
   // What became of one part of the trial.
   struct Part {
-    enum class Verdict : uint8_t { kGood, kWrong, kSkipped };
+    // kUnknown: it failed after the driver or Holdfast had stood still. That ends the trial.
+    enum class Verdict : uint8_t { kGood, kWrong, kSkipped, kUnknown };
     std::string name;
     Verdict verdict = Verdict::kGood;
     std::string text;  // What is wrong, or why it was skipped, or what was seen.
@@ -32,7 +33,7 @@ class DriverTrial {
   // `report` gets each part as soon as it is over.
   DriverTrial(LiveSystem::Options options, std::function<void(const Part&)> report);
 
-  // Ends early if the driver or the servers break. True if nothing is wrong.
+  // Ends early if the driver or the servers break. True if nothing is wrong or unknown.
   bool Run();
 
  private:

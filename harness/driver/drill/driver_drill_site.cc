@@ -321,6 +321,8 @@ std::vector<std::string> DriverDrillSite::Remarks() const {
     remarks.emplace_back(
         "a restore left files that do not belong to the database's user; Holdfast changed their owner");
   }
+  if (options_.commands.recipe)
+    std::ranges::move(UnusedExecutables(*options_.commands.recipe), std::back_inserter(remarks));
   if (system_->sandbox() != nullptr) std::ranges::move(system_->sandbox()->Changes(), std::back_inserter(remarks));
   if (options_.commands.is_sandboxed() && system_->network() == nullptr) {
     remarks.push_back("the server did not listen at its usual port, since " + system_->reduced().front());
@@ -336,7 +338,7 @@ std::string DriverDrillSite::Logs() const {
     absl::StrAppend(&logs, "--- the end of the log of node ", n, "\n");
     for (std::string line; std::getline(file, line);) absl::StrAppend(&logs, history::ReadableText(line), "\n");
   }
-  return system_->user_backup()->secrets().Masked(logs);
+  return logs;
 }
 
 }  // namespace holdfast::driver

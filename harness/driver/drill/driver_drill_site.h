@@ -50,6 +50,7 @@ class DriverDrillSite final : public DrillSite {
   uint64_t ElapsedMs() const override;
   std::vector<std::string> Remarks() const override;
   std::string Logs() const override;
+  Secrets KnownSecrets() const override { return system_->user_backup()->secrets(); }
   std::string Stall() const override { return system_->stalls().Longest(); }
 
  private:

@@ -19,6 +19,7 @@
 #include "harness/driver/host/live_system.h"
 #include "harness/driver/host/server_files.h"
 #include "harness/driver/sandbox/command_output.h"
+#include "harness/driver/sandbox/script_secrets.h"
 
 namespace holdfast::driver {
 namespace {
@@ -28,6 +29,8 @@ namespace fs = std::filesystem;
 constexpr int kCommandPollMs = 5;
 constexpr int64_t kCommandStopMs = 30'000;
 constexpr std::chrono::milliseconds kCheckpointRest(50);
+// The files with a command's output may lie in memory.
+constexpr int64_t kPrintedGibMax = 1;
 
 constexpr char kRequestScript[] = R"(#!/bin/sh
 : >"$0.asked" || exit
@@ -56,6 +59,11 @@ bool HasForeignFiles(const std::string& folder) {
     if (!it->is_symlink(error) && owner(it->path()) != own) return true;
   }
   return false;
+}
+
+int64_t BytesTakenBy(const std::string& path) {
+  struct stat info {};
+  return stat(path.c_str(), &info) == 0 ? info.st_blocks * S_BLKSIZE : 0;
 }
 
 }  // namespace
@@ -111,8 +119,10 @@ absl::Status CheckCommands(const BackupCommands& commands, const Description& de
 
 UserBackup::UserBackup(LiveSystem* system, BackupCommands commands, std::string name)
     : system_(system), commands_(std::move(commands)), name_(std::move(name)) {
-  for (const std::string* command : {&commands_.save, &commands_.restore, &commands_.load}) secrets_.Learn(*command);
   secrets_.LearnVariables(environ);
+  for (const std::string* command : {&commands_.save, &commands_.restore}) LearnSecretsOfCommand(*command, &secrets_);
+  if (commands_.recipe) LearnSecretsOfFolder(commands_.recipe->folder, &secrets_);
+  secrets_.Learn(commands_.load);  // Its files are data, which may hold more passwords than are remembered.
 }
 
 UserBackup::Task UserBackup::TaskOf(Job job, const std::string& folder, uint32_t deadline_ms) const {
@@ -250,6 +260,10 @@ ProcessFamily UserBackup::Family() const { return {.mark = Mark(), .networks = {
 
 bool UserBackup::IsOver() {
   if (system_->sandbox() != nullptr) room_.Update(system_->sandbox()->Room());
+  if (BytesTakenBy(PathOf("output")) + BytesTakenBy(PathOf("answer")) > kPrintedGibMax << 30) {
+    room_.Update(
+        absl::ResourceExhaustedError(absl::StrCat(task_.title, " has printed more than ", kPrintedGibMax, " GiB")));
+  }
   return command_->end().has_value() || Clock::now() > deadline_ || !system_->channel().health().ok() || !room_.ok();
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
@@ -18,6 +19,7 @@
 #include "absl/strings/str_join.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/sandbox/user_command.h"
+#include "harness/history/utf8.h"
 #include "harness/plan/plan_text.h"
 #include "re2/re2.h"
 
@@ -109,12 +111,17 @@ absl::Status CheckMisnamed(const Recipe& recipe, const std::string& executable) 
   return absl::OkStatus();
 }
 
+bool IsHiddenFile(const fs::path& path) { return path.filename().string().starts_with('.'); }
+
+bool IsUnreadable(const fs::path& path) { return access(path.c_str(), R_OK) != 0 && errno == EACCES; }
+
 // Links are followed. What is neither a file nor a folder is left out, such as the dangling link by which an editor
-// locks a file.
+// locks a file. So is a hidden file that can't be read, such as the swap file of another user.
 void CopyForAll(const fs::path& from, const fs::path& to, std::error_code* error) {
   std::error_code unreadable;
   const fs::file_status status = fs::status(from, unreadable);
   if (!fs::is_directory(status) && !fs::is_regular_file(status)) return;
+  if (IsHiddenFile(from) && IsUnreadable(from)) return;
   fs::is_directory(status) ? fs::create_directory(to, *error) : fs::copy_file(from, to, *error);
   const bool is_run = fs::is_directory(status) || (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
   if (!*error) fs::permissions(to, fs::perms(is_run ? 0755 : 0644), *error);
@@ -139,6 +146,10 @@ absl::Status CheckRecipeFiles(const Recipe& recipe) {
   std::error_code error;
   for (fs::recursive_directory_iterator it(recipe.folder, error); !error && it != fs::end(it); it.increment(error)) {
     std::error_code unreadable;
+    if (IsUnreadable(it->path())) {
+      if (!IsHiddenFile(it->path())) return absl::InvalidArgumentError(it->path().string() + ": cannot be read");
+      it.disable_recursion_pending();
+    }
     if (it->is_regular_file(unreadable)) bytes += it->file_size(unreadable);
     if (bytes > kRecipeBytesMax) {
       return absl::InvalidArgumentError(recipe.folder +
@@ -232,6 +243,22 @@ absl::Status CheckRecipe(const Recipe& recipe, const Description& system) {
     return refuse("this machine has no user " + options.user());
   }
   return absl::OkStatus();
+}
+
+std::vector<std::string> UnusedExecutables(const Recipe& recipe) {
+  std::set<std::string> sentences;
+  std::error_code error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(recipe.folder, error)) {
+    if (!entry.is_regular_file(error)) continue;
+    const std::string name = history::ReadableText(entry.path().filename().string());
+    const std::string meant = absl::AsciiStrToLower(name.substr(0, name.find('.')));
+    if (meant == "archive" && !recipe.options.archive()) {
+      sentences.insert(absl::StrCat("Holdfast does not run ", name, ", since the recipe lacks archive: true"));
+    } else if (std::ranges::count(kRecipeExecutables, meant) > 0 && !recipe.Has(meant)) {
+      sentences.insert(absl::StrCat("Holdfast does not run ", name, ", since it is not named ", meant));
+    }
+  }
+  return {sentences.begin(), sentences.end()};
 }
 
 absl::Status CopyRecipe(const Recipe& recipe, const std::string& folder) {

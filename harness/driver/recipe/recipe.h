@@ -33,6 +33,9 @@ absl::StatusOr<Recipe> LoadRecipe(const std::string& name_or_folder);
 // Checks that this machine has what the recipe needs, and that the system can do what it asks for.
 absl::Status CheckRecipe(const Recipe& recipe, const Description& system);
 
+// Returns a sentence for each file that is named like an executable of a recipe, but that Holdfast does not run.
+std::vector<std::string> UnusedExecutables(const Recipe& recipe);
+
 // Copies the recipe into a new folder, where every user can read and run it.
 absl::Status CopyRecipe(const Recipe& recipe, const std::string& folder);
 

@@ -149,6 +149,8 @@ TEST(ScriptVerdictTest, ATableThatCantBeReadMustFailWithTheSameError) {
   const check::Violation violation("namespaces.contradiction",
                                    {{"complaint", "the table \"s1.t2\" is listed, but can't be read: error 1017"}});
   EXPECT_TRUE(ShowsViolation("> ERROR 1017 (HY000) at line 4: Can't find file: './s1/t2.MYI'\n", violation));
+  EXPECT_TRUE(ShowsViolation("> ERROR 1017 (HY000) at line 4: Can't find file\n", violation));
+  EXPECT_FALSE(ShowsViolation("> ERROR 1017 (HY000) at line 4: Can't find file: './s1/t3.MYI'\n", violation));
   EXPECT_FALSE(ShowsViolation("> s1.t2\tcheck\twarning\t1 client is using or hasn't closed the table\n", violation));
   EXPECT_FALSE(ShowsViolation("< `s1`.`t2`\t1017\n> ERROR 1146 (42S02): Table 's1.t2' doesn't exist\n", violation));
 }

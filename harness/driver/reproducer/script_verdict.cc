@@ -36,8 +36,11 @@ bool HasSymptom(const std::string& line, const check::Violation& violation) {
   if (RE2::PartialMatch(line, R"((?i)\tcheck\t(warning|note|info|status)\t)")) return false;
   const check::Fact* const complaint = check::FindFact(violation.facts, "complaint");
   std::string number;
-  const bool names_error = complaint != nullptr && RE2::PartialMatch(complaint->Text(), R"(\berror (\d+))", &number);
-  if (names_error) return RE2::PartialMatch(line, R"((?i)\berror )" + number + R"(\b)");
+  const bool names_error =
+      complaint != nullptr && RE2::PartialMatch(complaint->Text(), R"((?i)\berror (\d+))", &number);
+  if (names_error && !RE2::PartialMatch(line, R"((?i)\berror )" + number + R"(\b)")) return false;
+  // Not every error names its table, as in 's1.t2' or './s1/t2.MYI'.
+  if (names_error && !RE2::PartialMatch(line, R"('(\./)?\w+[./]\w)")) return true;
   return std::ranges::includes(WordsIn(line), NameOf(violation));
 }
 

@@ -64,6 +64,7 @@ std::string EndOfLines(const std::vector<std::string>& lines, const Secrets& sec
 }
 
 bool LooksLikeError(const std::string& line) {
+  if (line.starts_with('+')) return false;  // `set -x` shows words such as ON_ERROR_STOP.
   constexpr std::array kWords = {"error", "fatal", "panic", "failed:", "denied", "no such", "not found", "cannot"};
   const std::string lower = absl::AsciiStrToLower(line);
   return std::ranges::any_of(kWords, [&lower](const char* word) { return absl::StrContains(lower, word); });

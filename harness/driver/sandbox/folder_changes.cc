@@ -81,7 +81,7 @@ std::string ChangesText(const FolderListing& before, const FolderListing& after)
     if (old == before.files.end() || old->second != file) written.insert(WithoutDates(path));
   }
   for (const auto& [path, file] : before.files) {
-    if (!after.files.contains(path)) removed.insert(WithoutDates(path));
+    if (!after.files.contains(path)) removed.insert(path);
   }
   return WrittenAndRemoved(written, removed);
 }

@@ -84,7 +84,7 @@ ViewOptions ViewOf(const std::string& work_directory, const SandboxOptions& opti
 absl::Status SandboxIsFull() {
   return absl::ResourceExhaustedError(absl::StrCat(
       "your commands have filled the sandbox, which keeps less than ", kViewGiBMax, " GiB and ", kViewFilesMax / 1000,
-      ",000 files in memory; write to $HOLDFAST_BACKUP, or name a folder with --writable"));
+      ",000 files in memory; write to $HOLDFAST_BACKUP, or name an empty folder with --writable"));
 }
 
 }  // namespace
@@ -132,7 +132,9 @@ absl::Status Sandbox::LimitIn(const std::string& line) {
   return absl::ResourceExhaustedError(absl::StrCat(
       "without root, the sandbox lets no command ",
       is_foreign ? "change what belongs to another user or group" : "rename a folder that was there before",
-      "; name the folder with --writable, or work in an empty one. A command failed with: ", line));
+      "; work in an empty folder, or name the folder with --writable, so that it is really changed. A command failed "
+      "with: ",
+      line));
 }
 
 std::vector<std::string> Sandbox::Changes() const {

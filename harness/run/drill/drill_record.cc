@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/run/drill/masked_result.h"
 #include "harness/run/violation_record.h"
 
 namespace holdfast::run {
@@ -147,7 +148,7 @@ Result DrillRecord::Conclude(const absl::Status& status) {
     result_.set_harness_error(std::string(status.message()));
     result_.set_is_past_limit(absl::IsResourceExhausted(status));
   }
-  return std::move(result_);
+  return MaskedResult(std::move(result_), site_->KnownSecrets());
 }
 
 bool IsPowerLoss(const plan::Drill& drill) {
