@@ -65,7 +65,7 @@ const std::deque<SecretPattern>& SecretPatterns() {
                  R"re((?:^|[\s'"])[\w.*-]+:(?:\d{4,5}|\*):(?:[A-Za-z_][\w-]*|\*):[\w*-]+:([^\s'":]+)(?:$|[\s'"]))re"),
              R"re(\s-pass(?:in|out)[ \t]+)re" + word,
              R"re(\baws_secret_access_key[ \t]+\b)re" + word,
-             R"re(\b(?:un)?zip)re" + same_command + R"re(\s-P[ \t]*)re" + word,
+             R"re((?:^|[^\w.-])(?:un)?zip)re" + same_command + R"re(\s-P[ \t]*)re" + word,
              std::string(R"re(['"]-u ?\S+ -p([^\s'"]+))re"),
              std::string(R"re(\w://[^\s/:@]*:([^\s/]+)@)re"),
              std::string(R"re(\w://[^\s/:@\[]*:(\d*[^\s\d/]\S*)@)re"),
@@ -117,7 +117,8 @@ bool IsInTrace(std::string_view text, size_t place) { return text[text.rfind('\n
 std::vector<std::string_view> FindSecrets(std::string_view text) {
   static const RE2 kSwitch(R"re(^\s?--(?:no|skip|ask|insecure-no)-[\w-]+\s)re", RE2::Latin1);  // It takes no value.
   static const RE2 kPlace(
-      R"re((?i)^[^=]*(?:(?:_file|_path|_dir|_command|_cmd|_id|_name|bypass)=|=["']?[~.]*/[\w./-]+["']?$))re",
+      R"re((?i)^[^=]*(?:(?:_file|_path|_dir|_command|_cmd|_id|_name|bypass|(?:object|sort|primary|partition|cache)_key)=|)re"
+      R"re(=["']?(?:[~.]*/[\w./-]+|[\w./-]+\.(?:sql|gz|zst|tar|dump|pem|key|asc))["']?$))re",
       RE2::Latin1);
   const re2::StringPiece whole(text.data(), text.size());
   std::vector<std::string_view> found;

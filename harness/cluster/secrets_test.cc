@@ -66,7 +66,8 @@ TEST(SecretsTest, OtherTextStays) {
         "restic --password-file=/etc/key --password-command cat", "mysql -p shop; mkdir -p /var/backups",
         "Access denied for user 'root' (using password: YES)", "password authentication failed for user \"me\"",
         "pg_dump --no-password --format=c", "pg_dump --no-password shop", "https://example.org:8443/a@b",
-        "mysql -P3306 --protocol=tcp", "bypass=1", "SSH_KEY=~/.ssh/id RESTIC_PASSWORD_FILE=key BYPASS=1",
+        "mysql -P3306 --protocol=tcp", "bypass=1", "wget x.zip -P /var/backups",
+        "S3_KEY=backups/dump.sql.gz SORT_KEY=customer_id", "SSH_KEY=~/.ssh/id RESTIC_PASSWORD_FILE=key BYPASS=1",
         "password_encryption=md5", "from fe80:1234:abcd:1:2:3:4:5"}) {
     EXPECT_EQ(WithoutSecrets(text), text);
   }

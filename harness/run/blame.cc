@@ -9,19 +9,24 @@
 namespace holdfast::run {
 namespace {
 
+// A command that has worked before has what it needs, whatever it complains of.
+bool MayNeverHaveWorked(const Result& result) {
+  const std::string& code = result.violations(0).code();
+  const auto has_struck = [](const DrillTally::Row& row) { return row.struck() > 0; };
+  const bool has_restored = result.drill().restores().runs() > 0;
+  if (code == "backup.list-fails")
+    return !has_restored || std::ranges::none_of(result.drill().situations(), has_struck);
+  return !has_restored &&
+         (code == "restore.command-fails" || code == "restore.latest-is-wrong" || code == "restore.time-is-wrong");
+}
+
 // Returns why the command that has failed can't work on this machine, or an empty text if nothing says so.
 std::string LackOfMachine(const Result& result) {
-  if (result.violations_size() != 1) return "";
-  const std::string& code = result.violations(0).code();
-  if (code != "restore.command-fails" && code != "backup.list-fails") return "";
-  // The program of a command that has worked may be one that a fault has damaged.
-  const auto has_struck = [](const DrillTally::Row& row) { return row.struck() > 0; };
-  if (result.drill().restores().runs() > 0 && std::ranges::any_of(result.drill().situations(), has_struck)) return "";
+  if (result.violations_size() != 1 || !MayNeverHaveWorked(result)) return "";
   // These are the words of bash, dash and env.
-  static const RE2 kMissingProgram(
-      R"(: command not found|: bad interpreter|: required file not found|)"
-      R"(: \d+: (exec: )?\S+: not found$|exec: \S+: not found$|(^|/)env: \S+: No such file)",
-      RE2::Latin1);
+  static const RE2 kMissingProgram(R"(: command not found|: bad interpreter|: required file not found|)"
+                                   R"(: \d+: (exec: )?\S+: not found$|exec: \S+: not found$|\benv: \S+: No such file)",
+                                   RE2::Latin1);
   for (const Violation::Fact& fact : result.violations(0).facts()) {
     if (fact.name() != "message") continue;
     if (RE2::PartialMatch(fact.text(), kMissingProgram)) {

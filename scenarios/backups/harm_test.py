@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from verdicts import ONE_BACKUP, SANDBOX, SKIPPED, need_abilities, need_system, status_of
+from verdicts import BACKUP, ONE_BACKUP, SANDBOX, SKIPPED, need_abilities, need_system, plan, status_of
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 SAVE = """sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $HOLDFAST_BACKUP/db" """
@@ -139,6 +139,12 @@ class Limits(InFolder):
         cases['cat "$HOLDFAST_BACKUP/other" || no-such'] = (1, "other: No such file")
         for restore, (status, words) in cases.items():
             self.assertIn(words, self.call(status, "systems", "test", "sqlite", f"--save={SAVE}", f"--restore={restore}"))
+
+    def test_a_restore_that_has_worked_is_not_excused_by_a_missing_program(self) -> None:
+        (self.folder / "plan").write_text(plan(BACKUP, BACKUP))
+        output = self.call(1, "run", "--system=sqlite", f"--save={SAVE}", f"--restore=no-such; mkdir once && {RESTORE}", "--plan=plan",
+                           "--no-minimize", "--repeat=0")
+        self.assertIn("code: restore.command-fails", output)
 
     def test_ctrl_c_is_neither_a_finding_nor_a_pass(self) -> None:
         with subprocess.Popen([HOLDFAST, "systems", "test", "sqlite"], stdout=subprocess.PIPE, text=True, process_group=0) as holdfast:

@@ -244,7 +244,7 @@ absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& targe
   if (fault == Drill::NO_FAULT && company.watch && restored.command.succeeded) {
     counted.system_calls = system_->user_backup()->details().counts;
   }
-  status = ReadRestored(fault != Drill::NO_FAULT, &ambush, &restored);
+  status = ReadRestored(&ambush, &restored);
   status.Update(ambush.End());
   const absl::StatusOr<std::vector<Drill::Call>> calls = repository_->TakeCalls();
   if (!status.ok() || !calls.ok()) return status.ok() ? calls.status() : status;
@@ -256,7 +256,7 @@ absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& targe
   return restored;
 }
 
-absl::Status DriverDrillSite::ReadRestored(bool is_disturbed, Ambush* ambush, Restored* restored) {
+absl::Status DriverDrillSite::ReadRestored(Ambush* ambush, Restored* restored) {
   CommandRun& command = restored->command;
   const bool was_struck = !ambush->struck().empty();
   absl::Status status;
@@ -275,7 +275,7 @@ absl::Status DriverDrillSite::ReadRestored(bool is_disturbed, Ambush* ambush, Re
   command.struck += ambush->struck();
   command.place = ambush->place();
   if (!status.ok() && !was_struck && !ambush->struck().empty()) command.succeeded = false;
-  if (!command.succeeded && (is_disturbed || !system_->nodes().IsUp(1))) return absl::OkStatus();
+  if (!command.succeeded && (!command.struck.empty() || !system_->nodes().IsUp(1))) return absl::OkStatus();
   restored->has_started = status.ok();
   absl::StatusOr<check::DatabaseState> state = status.ok() ? Survey() : status;
   if (state.ok()) {

@@ -61,7 +61,7 @@ class DriverDrillSite final : public DrillSite {
   absl::Status StartAsOriginal();
   absl::Status MakeNewServer(Server server);
   // Starts the server that a restore has left, if that is of use, and looks at it.
-  absl::Status ReadRestored(bool is_disturbed, Ambush* ambush, Restored* restored);
+  absl::Status ReadRestored(Ambush* ambush, Restored* restored);
   // DataLoss: the server refuses to show what it holds.
   absl::StatusOr<check::DatabaseState> Survey();
 

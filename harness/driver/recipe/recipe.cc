@@ -249,7 +249,9 @@ std::vector<std::string> UnusedExecutables(const Recipe& recipe) {
   std::set<std::string> sentences;
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(recipe.folder, error)) {
-    if (!entry.is_regular_file(error)) continue;
+    const bool is_program = access(entry.path().c_str(), X_OK) == 0 || !entry.path().has_extension() ||
+                            std::ranges::count(kScriptEndings, entry.path().extension().string()) > 0;
+    if (!is_program || !entry.is_regular_file(error)) continue;
     const std::string name = history::ReadableText(entry.path().filename().string());
     const std::string meant = absl::AsciiStrToLower(name.substr(0, name.find('.')));
     if (meant == "archive" && !recipe.options.archive()) {
