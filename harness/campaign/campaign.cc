@@ -33,8 +33,7 @@ constexpr int64_t kShowMsMin = 30'000;
 // At most this number of findings that are reported in the same form waits to be investigated. Further ones are
 // counted. It is more than one because a report can have two causes.
 constexpr int kAlikeMax = 2;
-// Findings that look like an earlier one get at most this share of the time, or so many runs for each new plan. The
-// plans that the minimiser tries are short, so both come to about the same.
+// Findings that look like an earlier one get at most this share of the time, or so many runs for each new plan.
 constexpr uint64_t kRepeatedShare = 4;
 constexpr int64_t kRepeatedRunsPerPlan = 2;
 
