@@ -37,10 +37,28 @@ class Rejected(Refused):
 
 def query(connection: Connection, sql: str, parameters: Sequence[object] | None = None) -> list[Any]:
     """Returns the rows of a statement. Raises Rejected, or Uncertain if the statement may still run or was cut short."""
+    return _execute(connection, sql, parameters)[1]
+
+
+def named_query(connection: Connection, sql: str, parameters: Sequence[object] | None = None) -> tuple[list[str], list[Any]]:
+    """Returns the names of the columns, and rows in which every value is bytes or None."""
+    connection.use_unicode = False
+    try:
+        return _execute(connection, sql, parameters)
+    finally:
+        connection.use_unicode = True
+
+
+def be_patient(connection: Connection, deadline: float) -> None:
+    """Lets statements take until the deadline."""
+    setattr(connection, "_read_timeout", time_left(deadline))
+
+
+def _execute(connection: Connection, sql: str, parameters: Sequence[object] | None) -> tuple[list[str], list[Any]]:
     try:
         with connection.cursor() as cursor:
             cursor.execute(sql, parameters)
-            return list(cursor.fetchall())
+            return [column[0] for column in cursor.description or ()], list(cursor.fetchall())
     except pymysql.Error as error:
         code = error.args[0] if error.args else 0
         if not isinstance(code, int) or code == 0 or code in CLIENT_ERRORS or code in INTERRUPTIONS:

@@ -1,23 +1,28 @@
 """The sample database on which a user's backup commands are tested: what it holds, and how it changes.
 
-Transactions change only InnoDB tables, since a dump with --single-transaction promises one moment for no others. Nothing here is
-documented to break a kind of backup.
+Transactions change only InnoDB tables, since a dump with --single-transaction promises one moment for no others. No value is left
+out to spare a tool: mariadb_rows.py and mariadb_reader.py name the known defects that the sample meets.
 """
 from __future__ import annotations
 
+import contextlib
+import os
 import random
 import tempfile
 
+import mariadb_accounts as accounts
 import mariadb_survey as survey
 from holdfast_sdk import Refused, Uncertain, tools
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
+from holdfast_sdk.groups import Groups, listed
 from holdfast_sdk.sample import covered
 from mariadb_backups import load
 from mariadb_clients import TABLES, transaction
-from mariadb_cluster import Cluster, Connection, Rejected, query, value
+from mariadb_cluster import Cluster, Connection, Rejected, be_patient, query
 from mariadb_products import Product
-from mariadb_servers import DATABASE
+from mariadb_reader import Reader
+from mariadb_servers import DATABASE, Servers
 
 Kind = pb.Description.ObjectKind
 Object = pb.Objects.Object
@@ -28,21 +33,23 @@ KINDS = [
     Kind("options", "tables and columns", "database"), Kind("sequence", "sequences", "database"), Kind("range", "sequences", "database"),
     Kind("view", "views", "database"), Kind("routine", "routines", "database"), Kind("trigger", "triggers", "database"),
     Kind("event", "events", "database"), Kind("constraint", "constraints", "database"), Kind("index", "indexes", "database"),
+    Kind("time zone", "events", "database"),
+    Kind("counter", "counters of AUTO_INCREMENT", "database"), Kind("system row", "other tables of the database mysql", "server"),
     Kind("memory row", "rows of MEMORY tables", "rows", "a backup of files does not keep them"),
-    Kind("history row", "history of versioned tables", "rows", "Holdfast does not read it"),
-    Kind("counter", "counters of AUTO_INCREMENT", "database", "a restart may lower them"),
 ]
 # A line that begins with blanks continues a statement.
 SCHEMA = """
 CREATE USER shop_owner@localhost IDENTIFIED BY 'owner'
 CREATE USER shop_app@'%' IDENTIFIED BY 'sample'
+CREATE USER former_clerk@'%' IDENTIFIED BY 'former' WITH MAX_USER_CONNECTIONS 3 ACCOUNT LOCK
 CREATE ROLE `Shop Readers`
 GRANT ALL ON holdfast.* TO shop_owner@localhost
 CREATE TABLE sample_customers (id int PRIMARY KEY, name varchar(40) NOT NULL UNIQUE, balance bigint CHECK (balance >= 0))
 CREATE TABLE sample_orders (id bigint AUTO_INCREMENT PRIMARY KEY, customer int NOT NULL, amount decimal(12, 2),
   KEY by_customer (customer), CONSTRAINT of_customer FOREIGN KEY (customer) REFERENCES sample_customers (id))
 CREATE TABLE sample_values (id int PRIMARY KEY, words mediumtext, bytes mediumblob, number double, exact decimal(65, 30),
-  moment timestamp(6) NULL, day datetime(6), document json, flags bit(9), place point, western varchar(20) CHARACTER SET latin1)
+  moment timestamp(6) NULL, day datetime(6), document json, flags bit(9), place point, western varchar(20) CHARACTER SET latin1,
+  single float)
 CREATE TABLE `Audit Log` (id int PRIMARY KEY, `What Happened` text, stamps int DEFAULT 0)
 CREATE TABLE invoices (id int AUTO_INCREMENT PRIMARY KEY, state enum('new', 'paid', 'zurück') DEFAULT 'new', net int,
   gross int AS (net * 2) STORED, CONSTRAINT positive CHECK (net >= 0)) COMMENT 'Amounts are in cents.'
@@ -71,8 +78,10 @@ INSERT INTO sample_values (id, bytes) VALUES (10, x'00ff000d0a1a00'), (11, ''), 
 INSERT INTO sample_values (id, number, exact, moment, day) VALUES (20, 1e308, 1e-30, '2038-01-18 03:14:07.999999', '1000-01-01'),
   (21, 0.1e0 + 0.2e0, 12345678901234567890.1, '2021-10-31 01:30', '9999-12-31 23:59:59.999999')
 INSERT INTO sample_values (id, document, flags, place, western) VALUES (30, '{"a": [1.10, null], "ü": {}}', 257, POINT(1, 2), 'café')
+INSERT INTO sample_values (id, single) VALUES (40, 16777215), (41, 1.2345678), (42, 0.5)
 INSERT INTO `Audit Log` (id, `What Happened`) SELECT seq, 'nothing' FROM seq_0_to_9
 INSERT INTO invoices (net) SELECT seq FROM seq_1_to_30
+ALTER TABLE invoices AUTO_INCREMENT = 1000
 INSERT INTO visits VALUES ('2019-05-01', '/'), ('2024-02-29', '/cart'), ('2024-02-29', '/cart'), (NULL, NULL)
 INSERT INTO countries VALUES ('fi', 'Suomi'), ('at', 'Österreich')
 """
@@ -117,20 +126,33 @@ OF_SERVER = ["<CREATE|DROP> USER clerk_<3>", "ALTER USER shop_app@'%' IDENTIFIED
 
 
 def kinds(product: Product) -> list[pb.Description.ObjectKind]:
-    return [kind for kind in KINDS if not product.is_mysql or kind.name not in ("sequence", "range", "history row")]
+    return [kind for kind in KINDS if not product.is_mysql or kind.name not in ("sequence", "range")]
 
 
 def _statements(text: str) -> list[str]:
     return text.replace("\n  ", " ").strip().split("\n")
 
 
+def _store_counters(connection: Connection) -> None:
+    """Makes InnoDB write its counters of AUTO_INCREMENT as they are. A start would give back the numbers that it has only reserved."""
+    query(connection, "SET sql_log_bin = OFF")
+    for database in survey.databases(connection):
+        for name, _ in survey.tables(connection, database):
+            with contextlib.suppress(Rejected):
+                table = survey.Table(connection, database, name)
+                if table.engine == "InnoDB" and table.counter > 1:
+                    query(connection, f"ALTER TABLE {table.sql} AUTO_INCREMENT = {table.counter}, ALGORITHM = INPLACE")
+
+
 class Sample:
     """It outlives the servers, since a new one is given what the original had."""
 
-    def __init__(self, covers: str) -> None:
-        self._covers = covers
-        self._tables: dict[str, survey.Table] = {}  # of the one database, as they were read last
+    def __init__(self, servers: Servers) -> None:
+        self._covers = servers.covers
+        self.groups = Groups(os.path.dirname(servers.places[1].dir))
+        self._reader = Reader(self.groups, {f"{DATABASE}.{name}" for name, _, _ in TRANSACTION})
         self._provided: str | None = None  # statements
+        self._is_new = False  # The server has not been started again since it was filled.
 
     def populate(self, cluster: Cluster) -> None:
         product = cluster.servers.product
@@ -138,15 +160,17 @@ class Sample:
         with cluster.open(cluster.primary) as connection:
             for statement in [*TABLES, f"USE {DATABASE}", *_statements(text)]:
                 query(connection, product.spell(statement))
+        self._is_new = True
 
     def commit(self, cluster: Cluster, number: int) -> pb.Objects:
         objects = []
         with transaction(cluster, "read committed") as connection:
             for name, row, statement in TRANSACTION:
-                table, row = self._tables[name], row.format(n=number)
-                gone = table.rows(connection, row) if statement.startswith("DELETE") else []
-                query(connection, statement.format(table=table.sql, row=row, n=number))
-                objects += [Object("row", one.name, one.parent, is_gone=True) for one in gone] or table.rows(connection, row)
+                rows, row = self._reader.listed[f"{DATABASE}.{name}"], row.format(n=number)
+                gone = listed(rows, rows.lines(connection, f"WHERE {row}")) if statement.startswith("DELETE") else []
+                query(connection, statement.format(table=f"{DATABASE}.`{name}`", row=row, n=number))
+                objects += ([Object("row", one.name, one.parent, is_gone=True) for one in gone]
+                            or listed(rows, rows.lines(connection, f"WHERE {row}")))
         return pb.Objects(objects)
 
     def change(self, cluster: Cluster, seed: int) -> str:
@@ -167,13 +191,15 @@ class Sample:
         except Refused as error:
             raise Uncertain(str(error)) from error
         with opened as connection:
+            be_patient(connection, deadline)
+            if self._is_new:
+                _store_counters(connection)
+                self._is_new = False
+            client = [cluster.servers.product.client, *cluster.servers.login(cluster.primary)]
+            found = self._reader.read(connection, client, None if self._covers == "server" else DATABASE, deadline)
             if self._provided is None:
                 self._provided = self._outside_scope(cluster, connection, deadline)
-            objects = list(survey.accounts(connection))
-            for database in survey.databases(connection):
-                if database == DATABASE or self._covers == "server":
-                    objects += self._read_database(connection, database)
-        return covered(objects, KINDS, self._covers)
+        return pb.Objects(covered(found.objects, KINDS, self._covers).objects, found.notes)
 
     def provide(self, cluster: Cluster, nothing: bool, deadline: float) -> None:
         if self._provided and not nothing:
@@ -182,30 +208,11 @@ class Sample:
                 load(cluster, file.name, deadline)
         cluster.close_idle()
 
-    def _read_database(self, connection: Connection, database: str) -> list[Object]:
-        objects = [Object("database", survey.shown(database), "", value(
-            connection, "SELECT default_collation_name FROM information_schema.schemata WHERE schema_name = %s", [database]))]
-        for name, is_sequence in survey.tables(connection, database):
-            try:
-                if is_sequence:
-                    objects += survey.sequence(connection, database, name)
-                    continue
-                table = survey.Table(connection, database, name)
-                objects += table.parts() + table.rows(connection)
-                damage = table.damage()
-            except Rejected as error:
-                damage = str(error)
-            if damage:
-                raise Refused(f"the table {survey.shown(database)}.{survey.shown(name)} is damaged: {damage}")
-            if database == DATABASE:
-                self._tables[name] = table
-        return objects + survey.programs(connection, database)
-
     def _outside_scope(self, cluster: Cluster, connection: Connection, deadline: float) -> str:
         if self._covers == "server":
             return ""
-        statements = [f"CREATE {one.value} {one.name};" for one in survey.accounts(connection) if one.kind == "account"]
-        statements.append(f"CREATE DATABASE {DATABASE}; USE {DATABASE};")
+        database = query(connection, f"SHOW CREATE DATABASE {DATABASE}")[0][1]
+        statements = [f"{statement};" for statement in ("SET NAMES utf8mb4", *accounts.copy(connection), database, f"USE {DATABASE}")]
         if self._covers == "rows":
             program, *options = cluster.servers.product.dump
             options = [option for option in options if option != "--dump-history"]

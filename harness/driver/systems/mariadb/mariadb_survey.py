@@ -1,20 +1,17 @@
-"""Reads what a server holds, as objects whose texts are the same after every kind of right backup.
+"""Lists what a database holds, and splits the definitions of its tables into parts. mariadb_reader.py builds on that.
 
-The sample database and the namespaces of native commands are both read this way. What is documented to differ is left out: the
-counters of AUTO_INCREMENT, the order of indexes, and the rows of MEMORY tables.
+For the namespaces of native commands, it also gives the short texts that the scripts of findings can print with SQL alone. What is
+documented to differ is left out of them: the counters of AUTO_INCREMENT, and the order of indexes.
 """
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import brief
-from mariadb_cluster import Connection, Rejected, query, value
+from mariadb_cluster import Connection, query, value
 
 Object = pb.Objects.Object
-ROWS_SHOWN_MAX = 5000  # The further rows of a table are compared by their count and a checksum.
-ESCAPES = str.maketrans({"\n": r"\n", "\r": r"\r", "\t": r"\t"})
 NAME = r"`(?:[^`]|``)+`"
 # SHOW CREATE TABLE has the counter, and in a comment the options of an earlier engine.
 NO_DEFINITION = r" AUTO_INCREMENT=\d+| /\* [^*]*\*/"
@@ -35,11 +32,6 @@ PROGRAMS = [
     "SELECT 'event', event_name, CONCAT_WS(' ', definer, interval_value, interval_field, starts, execute_at, event_comment, "
     "IF(status = 'ENABLED', 'enabled', 'disabled'), event_definition, sql_mode) FROM information_schema.events WHERE event_schema = %s",
 ]
-# These return user, host, the hash of the password, and whether it is a role. In MySQL a role is an account that is locked.
-ACCOUNTS_OF_MARIADB = ("SELECT User, Host, JSON_VALUE(Priv, '$.authentication_string'), JSON_VALUE(Priv, '$.is_role') "
-                       "FROM mysql.global_priv WHERE User NOT IN ('root', 'mariadb.sys', 'PUBLIC')")
-ACCOUNTS_OF_MYSQL = ("SELECT User, Host, HEX(authentication_string), NULLIF(account_locked, 'N') FROM mysql.user "
-                     "WHERE User != 'root' AND User NOT LIKE 'mysql.%'")
 OWN_DATABASES = ("information_schema", "performance_schema", "mysql", "sys")
 
 
@@ -95,21 +87,6 @@ def sequence(connection: Connection, database: str, name: str) -> list[Object]:
     return [Object("sequence", whole, "", position if rises else "", is_position=rises), Object("range", "", f"sequence {whole}", text)]
 
 
-def accounts(connection: Connection) -> Iterator[Object]:
-    """Returns users and roles with their passwords and grants, without those of a new server."""
-    for user, host, password, is_role in query(connection, ACCOUNTS_OF_MARIADB if is_mariadb(connection) else ACCOUNTS_OF_MYSQL):
-        name = quoted(user) if is_role else f"{quoted(user)}@{quoted(host)}"
-        try:
-            grants = [re.sub(r" IDENTIFIED BY PASSWORD '.*?'", "", grant) for (grant,) in query(connection, f"SHOW GRANTS FOR {name}")]
-        except Rejected:
-            yield Object("account", name, "", "unknown to the server until FLUSH PRIVILEGES")
-            continue
-        yield Object("account", name, "", "role" if is_role else "user")
-        yield Object("grants", "", f"account {name}", short("; ".join(sorted(grants))))
-        if password:
-            yield Object("password", "", f"account {name}", f"that with the fingerprint {password[-8:]}")
-
-
 class Table:
     """The definition of a table, as SHOW CREATE TABLE has it."""
 
@@ -117,13 +94,16 @@ class Table:
         self._connection = connection
         self.name = f"{shown(database)}.{shown(name)}"
         self.sql = f"{quoted(database)}.{quoted(name)}"
-        self.definition: str = re.sub(NO_DEFINITION, "", value(connection, f"SHOW CREATE TABLE {self.sql}"))
+        whole = value(connection, f"SHOW CREATE TABLE {self.sql}")
+        self.definition: str = re.sub(NO_DEFINITION, "", whole)
+        counter = re.search(r"\n\) [^'\n]*? AUTO_INCREMENT=(\d+)", whole)
+        self.counter = int(counter[1]) if counter else 1
         body, self.options = self.definition.split("\n)", 1)
         self._lines = [line.strip().removesuffix(",") for line in body.split("\n")[1:]]
-        self._columns = {found[1]: found[2] for line in self._lines if (found := re.match(f"({NAME}) (.*)", line))}
+        self.columns = {found[1]: found[2] for line in self._lines if (found := re.match(f"({NAME}) (.*)", line))}
         self._collation = "utf8mb4_nopad_bin" if is_mariadb(connection) else "utf8mb4_0900_bin"
-        self._key = [column for line in self._lines if line.startswith("PRIMARY KEY") for column in re.findall(NAME, line)
-                     if column in self._columns]
+        self.key = [column for line in self._lines if line.startswith("PRIMARY KEY") for column in re.findall(NAME, line)
+                    if column in self.columns]
         self.engine = "".join(re.findall(r"^ ENGINE=(\w+)", self.options))
 
     def parts(self) -> list[Object]:
@@ -132,46 +112,36 @@ class Table:
         collations = {quoted(name): collation for name, _, collation, *_ in query(self._connection, f"SHOW FULL COLUMNS FROM {self.sql}")}
         objects += [Object("column", shown(column[1:-1]), parent,
                            short(f"number {number}, {re.sub(CHARACTER_SETS, '', text)} {collations.get(column) or ''}"))
-                    for number, (column, text) in enumerate(self._columns.items(), 1)]
+                    for number, (column, text) in enumerate(self.columns.items(), 1)]
+        return objects + [Object(kind, name, parent, short(line)) for kind, name, line in self.indexes_and_constraints()]
+
+    def indexes_and_constraints(self) -> list[tuple[str, str, str]]:
+        """Returns the kind, the name and the definition of each."""
+        parts = []
         for line in self._lines:
             if not line.startswith("`"):
                 name = re.match(rf"[A-Z ]+({NAME})|([A-Z_ ]+)", line)
-                objects.append(Object("index" if re.match(r"(\w+ )?KEY", line) else "constraint",
-                                      (name[1] or name[2]).strip() if name else line, parent, short(line)))
-        return objects
+                kind = "index" if re.match(r"(\w+ )?KEY", line) else "constraint"
+                parts.append((kind, (name[1] or name[2]).strip() if name else line, line))
+        return parts
 
     def digest(self) -> str:
         """Returns a short text for all rows, with their history if the table keeps one."""
         history = " FOR SYSTEM_TIME ALL" if "SYSTEM VERSIONING" in self.options else ""
-        row = f"CONCAT({self._text(list(self._columns))}{', row_start, row_end' if history else ''})"
+        row = f"CONCAT({self._text(list(self.columns))}{', row_start, row_end' if history else ''})"
         count, checksum = query(self._connection, f"SELECT COUNT(*), SUM(CRC32({row})) FROM {self.sql}{history}")[0]
         return f"{count} rows, checksum {checksum or 0}"
 
-    def rows(self, connection: Connection, where: str = "TRUE") -> list[Object]:
-        """Returns rows, named by their primary key, or by all of their columns if there is none."""
-        if self.engine == "MEMORY":
-            return []
-        key = self._key or list(self._columns)
-        others = [column for column in self._columns if column not in key]
-        listing = (f"SELECT k, IF(COUNT(*) > 1, CONCAT('there ', COUNT(*), ' times'), MIN(v)) AS v FROM (SELECT {self._text(key)} AS k, "
-                   f"{self._text(others)} AS v FROM {self.sql} WHERE {where}) a GROUP BY k ORDER BY k")
-        rows = query(connection, f"{listing} LIMIT {ROWS_SHOWN_MAX}")
-        if len(rows) == ROWS_SHOWN_MAX:
-            rest = value(connection, "SELECT CONCAT(COUNT(*), ' rows with the checksum ', IFNULL(SUM(CRC32(CONCAT(k, v))), 0)) "
-                                     f"FROM ({listing} LIMIT {ROWS_SHOWN_MAX}, {2**62}) b")
-            rows.append((f"that stands for all after the first {ROWS_SHOWN_MAX}", rest))
-        return [Object("row", name.translate(ESCAPES), f"table {self.name}", text.translate(ESCAPES)) for name, text in rows]
-
-    def damage(self) -> str:
+    def damage(self, is_thorough: bool = True) -> str:
         """Returns the messages of CHECK TABLE if one of them is an error. Some engines have no check, and say so in a note."""
-        messages = query(self._connection, f"CHECK TABLE {self.sql} EXTENDED")
+        messages = query(self._connection, f"CHECK TABLE {self.sql}" + " EXTENDED" * is_thorough)
         return "; ".join(text for *_, text in messages) if any(kind.lower() == "error" for _, _, kind, _ in messages) else ""
 
     def _text(self, columns: list[str]) -> str:
         """Returns an expression that lists these columns of a row, with a digest in place of a long value."""
         values = []
         for column in columns:
-            kind = self._columns[column]
+            kind = self.columns[column]
             text = f"QUOTE(CONVERT({column} USING utf8mb4))"
             if re.match(BINARY_TYPE, kind):
                 text = f"CONCAT('0x', HEX({column}))"

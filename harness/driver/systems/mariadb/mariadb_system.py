@@ -80,6 +80,7 @@ class MariadbDriver(Driver):
             operations=["get", "put", "delete", "range", "delete_range"], transactions=True, conditions=True, value_bytes_max=1 << 20,
             snapshot=pb.Description.Snapshots(of="cluster"), restore_offline=True, restore_ends_online=True,
             native=True, content=True, families=families(product), records=True, sample=kinds(product) if HAS_CLIENT else [],
+            movable_files=True,
             moves_leader=True, maintenance=["compact"] if product.is_mysql else ["flush", "compact"], procedures=["restart", *needs],
             limits=[pb.Description.Limit(procedure, [one]) for procedure, one in needs.items()],
             variants=[pb.Description.Variant({"backup": full, "restore_to": "binlog"}), pb.Description.Variant({"backup": "dump"})],
@@ -97,7 +98,7 @@ class MariadbDriver(Driver):
         self.backups = Backups(self.cluster, self.namespaces, self._has_commands)
         self.replicas = Replicas(self.cluster, self.namespaces, self.backups)
         if self.sample is None and self.cluster.servers.covers != "covers_missing":
-            self.sample = Sample(self.cluster.servers.covers)
+            self.sample = Sample(self.cluster.servers)
         return self.cluster.servers.node_command(call.n)
 
     def setup(self, call: pb.Setup, deadline: float) -> None:
@@ -191,6 +192,9 @@ class MariadbDriver(Driver):
 
     def survey(self, call: pb.Survey, deadline: float) -> pb.Objects:
         return required(self.sample).survey(self.cluster, deadline)
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.sample).groups.contrast(call)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
         required(self.sample).provide(self.cluster, call.nothing, deadline)
