@@ -245,6 +245,9 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
                 const std::function<absl::Status(const campaign::Campaign&, const campaign::Settings&)>& print) {
   absl::StatusOr<campaign::KnownCauses> known = LoadKnownCauses(flags.known_file);
   if (!known.ok()) return Fail(known.status());
+  for (const plan::Setting& pinned : flags.options.settings.pinned()) {
+    flags.system.settings[pinned.name()] = pinned.value();
+  }
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags.system);
   if (!system.ok()) return Fail(system.status());
   if (absl::Status status = CheckPinned(flags.options.settings, system->get()->capabilities()); !status.ok())

@@ -55,6 +55,7 @@ absl::StatusOr<std::unique_ptr<System>> OpenDriver(const SystemFlags& flags) {
   const auto faults = plan::DrillFaultsNamed(flags.faults);
   if (!faults) return absl::InvalidArgumentError("--faults " + flags.faults + ": none, default or all is wanted");
   options.faults = *faults;
+  options.settings = flags.settings;
   auto system = driver::DriverSystem::Open(options);
   if (absl::StartsWith(system.status().message(), "--")) return system.status();  // It names its own flag.
   if (!system.ok()) return absl::Status(system.status().code(), absl::StrCat("--system ", system.status().message()));

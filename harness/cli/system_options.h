@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,6 +44,7 @@ struct SystemFlags {
   bool durable = false;
   std::string disk = {};
   std::string older = {};  // the folder with the chaos server of another build; empty: all nodes run the same one
+  std::map<std::string, std::string> settings = {};  // that all plans of a campaign have
 };
 
 // The flags of a command that knows only the simulator.

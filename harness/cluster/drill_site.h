@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,12 @@ class DrillSite {
   virtual absl::Status Open() = 0;
   virtual plan::BackupProcedure Procedure() const = 0;
   virtual std::vector<check::ObjectKind> Kinds() const = 0;
+  // Returns check::ObjectId::Whole of all that the user has added to the sample database before the first backup.
+  virtual std::set<std::string> UsersObjects() const { return {}; }
+  // Returns the members in which a group differs between two states that this site has returned.
+  virtual absl::StatusOr<std::vector<check::ObjectDifference>> Contrast(const check::ObjectDifference& /*group*/) {
+    return absl::UnimplementedError("this site has no groups");
+  }
   // Returns why no such fault can strike in this campaign; empty if it can. NO_FAULT stands for forks of the history.
   virtual std::string WhyNot(plan::Drill::Fault fault) const = 0;
 
@@ -63,10 +70,12 @@ class DrillSite {
   // Shuts the original down, so that it outlives the restores that follow. It starts again when it is needed.
   virtual absl::Status SetOriginalAside() = 0;
 
+  // Except with kAsItIs, the machine has no file that an earlier restore has left, as far as the site can undo those.
   enum class Server : uint8_t {
     kProvided,   // a new one, with what lies outside the scope of the backups
     kBare,       // a new one as it was initialised
     kAsItIs,     // the one that the last restore has left, unless the original has run since
+    kFilled,     // the same server, on a machine that is otherwise fresh
     kSuccessor,  // as kProvided, and the restored server is the original from then on
   };
   struct Target {

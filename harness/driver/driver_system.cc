@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "harness/driver/drill/driver_drill_site.h"
 #include "harness/driver/drill/preflight.h"
 #include "harness/driver/driver_cluster.h"
 #include "harness/driver/driver_workloads.h"
@@ -150,8 +149,25 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
   if (absl::Status status = CheckCommands(options.live.backup, *description); !status.ok()) return status;
   FitDescription(options.live.backup, &*description);
   const bool has_drills = !options.live.backup.empty() && !description->sample().empty();
-  const absl::Status tried = Preflight(has_drills ? ForDrills(options.live) : options.live, *description);
-  if (!tried.ok()) return tried;
+  Options settled = options;
+  // The campaign refuses what the driver does not offer. The settings of a recipe are none of the server.
+  std::erase_if(settled.settings, [&](const auto& setting) {
+    const auto flag = std::ranges::find(description->tuning(), setting.first, &Description::Tuning::flag);
+    return options.live.backup.recipe || flag == description->tuning().end() ||
+           std::ranges::count(flag->values(), setting.second) == 0;
+  });
+  LiveSystem::Options first = has_drills ? ForDrills(options.live) : options.live;
+  if (!has_drills) first.backup.covers = covers_missing;
+  first.tuning = settled.settings;
+  absl::StatusOr<std::unique_ptr<RunGuard>> shared = std::unique_ptr<RunGuard>();
+  const RunGuard::Options guard{.parent = options.live.work_parent, .guard_binary = options.live.guard_binary};
+  if (!first.backup.load.empty()) {
+    shared = RunGuard::Start(guard);
+    if (!shared.ok()) return absl::InvalidArgumentError(absl::StrCat("--work-dir: ", shared.status().message()));
+    first.work_parent = (*shared)->directory();
+  }
+  absl::StatusOr<DriverDrillSite::Groundwork> groundwork = Preflight(first, *description);
+  if (!groundwork.ok()) return groundwork.status();
   for (const Description::Isolation& isolation : description->isolation()) {
     if (const auto promise = PromiseOf(isolation); !promise.ok()) return promise.status();
   }
@@ -167,14 +183,13 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
       capabilities.settings.push_back({choice.name(), {choice.values().begin(), choice.values().end()}});
     }
   }
-  Options with_cache = options;
-  absl::StatusOr<std::unique_ptr<RunGuard>> shared = std::unique_ptr<RunGuard>();
   if (options.live.backup.empty() && capabilities.has_workloads()) {
-    shared = RunGuard::Start({.parent = options.live.work_parent, .guard_binary = options.live.guard_binary});
+    shared = RunGuard::Start(guard);
     if (!shared.ok()) return shared.status();
-    with_cache.live.cache = (*shared)->directory();
+    settled.live.cache = (*shared)->directory();
   }
-  return std::unique_ptr<DriverSystem>(new DriverSystem(with_cache, std::move(capabilities), *std::move(shared)));
+  return std::unique_ptr<DriverSystem>(
+      new DriverSystem(settled, std::move(capabilities), *std::move(shared), *std::move(groundwork)));
 }
 
 LiveSystem::Options DriverSystem::LiveOptionsOf(const plan::Plan& plan) const {
@@ -191,13 +206,16 @@ absl::StatusOr<std::shared_ptr<DrillSite>> DriverSystem::MakeDrillSite(const pla
   // XFS keeps less than ext4, so it gets more plans.
   DriverDrillSite::Options site{.commands = live.backup,
                                 .faults = options_.faults,
-                                .disk = live.disk.value_or(plan.seed() % 3 == 0 ? Model::kExt4 : Model::kXfs)};
+                                .disk = live.disk.value_or(plan.seed() % 3 == 0 ? Model::kExt4 : Model::kXfs),
+                                .groundwork = groundwork_};
   if (live.backup.recipe) {
     for (const plan::ServerSetting& choice : capabilities_.settings)
       live.tuning.try_emplace(choice.name, choice.values[0]);
     for (const auto& [name, value] : std::exchange(live.tuning, {}))
       site.choices.push_back(absl::StrCat(name, "=", value));
   }
+  if (live.tuning != options_.settings || live.nodes > 1) site.groundwork.image.clear();
+  live.image = site.groundwork.image;
   absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(live);
   if (!system.ok()) return system.status();
   return std::make_shared<DriverDrillSite>(*std::move(system), std::move(site), &folders_);

@@ -3,9 +3,12 @@
 #ifndef HARNESS_DRIVER_DRIVER_SYSTEM_H_
 #define HARNESS_DRIVER_DRIVER_SYSTEM_H_
 
+#include <map>
 #include <memory>
+#include <string>
 
 #include "harness/cluster/system.h"
+#include "harness/driver/drill/driver_drill_site.h"
 #include "harness/driver/drill/shared_folders.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/plan/generate/drill_plans.h"
@@ -26,6 +29,8 @@ class DriverSystem final : public System {
     LiveSystem::Options live;                             // `nodes` comes from each plan
     int64_t speed = 1;                                    // how many times faster than real time the plans' gaps pass
     plan::DrillFaults faults = plan::DrillFaults::kNone;  // that a campaign lets strike a user's commands
+    std::map<std::string, std::string> settings =
+        {};  // All plans are expected to have these, and --load runs with them.
   };
   // Asks the driver what it can do. Errors are those of LiveSystem::Create; NotFound also if packages are missing.
   static absl::StatusOr<std::unique_ptr<DriverSystem>> Open(const Options& options);
@@ -37,16 +42,21 @@ class DriverSystem final : public System {
   absl::StatusOr<RestoredEvidence> RestoreEvidence(const plan::Plan& plan, const std::string& folder) override;
 
  private:
-  DriverSystem(Options options, plan::Capabilities capabilities, std::unique_ptr<RunGuard> shared)
-      : options_(std::move(options)), capabilities_(std::move(capabilities)), shared_(std::move(shared)) {}
+  DriverSystem(Options options, plan::Capabilities capabilities, std::unique_ptr<RunGuard> shared,
+               DriverDrillSite::Groundwork groundwork)
+      : options_(std::move(options)),
+        capabilities_(std::move(capabilities)),
+        shared_(std::move(shared)),
+        groundwork_(std::move(groundwork)) {}
 
   LiveSystem::Options LiveOptionsOf(const plan::Plan& plan) const;
 
   const Options options_;
   const plan::Capabilities capabilities_;
-  // Its directory is the cache of all runs, and takes their evidence. Null with a user's commands, whose sandbox would
-  // hide it.
+  // Its directory is the cache of all runs, and takes their evidence. With a user's commands, whose sandbox would hide
+  // it, it only has the image of --load. May be null.
   const std::unique_ptr<RunGuard> shared_;
+  const DriverDrillSite::Groundwork groundwork_;
   const SharedFolders folders_;
 };
 

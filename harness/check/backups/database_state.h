@@ -7,6 +7,8 @@
 #define HARNESS_CHECK_BACKUPS_DATABASE_STATE_H_
 
 #include <compare>
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,6 +34,10 @@ struct ObjectId {
 struct ObjectValue {
   std::string text;
   bool is_position = false;  // The text is a number, and any larger one is as good.
+  bool descends = false;     // Of a position: any smaller one is.
+  // It stands for many objects, such as the rows of a table, which are looked at only if the fingerprint differs.
+  bool is_group = false;
+  std::string fingerprint = {};  // Not empty: it is compared in place of the text.
 };
 
 using DatabaseState = std::map<ObjectId, ObjectValue>;
@@ -48,7 +54,16 @@ struct ObjectDifference {
   ObjectId id;
   std::optional<ObjectValue> expected;
   std::optional<ObjectValue> seen;
+  // The rest is set only for a member of a group.
+  std::optional<uint64_t> group_size = {};  // as it should be
+  uint64_t more = 0;                        // So many further members differ in the same way, and are not listed.
+  std::string defect = {};                  // a sentence that names the known defect of a tool with just this effect
+
+  bool IsOfGroup() const { return (!expected || expected->is_group) && (!seen || seen->is_group); }
 };
+
+// Returns the members in which a group differs.
+using GroupContrast = std::function<std::vector<ObjectDifference>(const ObjectDifference& group)>;
 
 void ApplyWrites(const ObjectWrites& writes, DatabaseState* state);
 
@@ -57,6 +72,10 @@ bool HasAsExpected(const DatabaseState& state, const ObjectId& id, const std::op
 
 // Returns the objects that are not as expected, in the order of their ids.
 std::vector<ObjectDifference> DifferencesBetween(const DatabaseState& expected, const DatabaseState& seen);
+
+// Returns the differences with the members of each group in its place. Those of an object that is missing or too many
+// stay as they are.
+std::vector<ObjectDifference> WithMembers(std::vector<ObjectDifference> differences, const GroupContrast& contrast);
 
 // Returns lines such as "the row id=17 of the table public.orders is missing; it was ...": for each kind the first few
 // objects, and how many more there are. The parts of an object that is missing are left out.

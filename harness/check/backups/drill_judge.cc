@@ -80,49 +80,88 @@ class MomentTable {
 
 std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
   BackupSeen& backup = periods_.emplace(periods() + 1, std::move(period)).first->second;
-  std::vector<ObjectDifference> lost;
+  for (const auto& [id, value] : backup.before) known_.insert(id.Whole());
+  // Transactions write either parts of certain objects, such as rows, or whole objects of certain kinds, such as keys.
+  std::set<std::pair<std::string, std::string>> of_transactions;
+  for (const ObjectWrites& writes : backup.transactions) {
+    for (const auto& [id, value] : writes) {
+      known_.insert(id.Whole());
+      of_transactions.emplace(id.kind, id.parent);
+    }
+  }
+  std::vector<ObjectDifference> harmed;
   ObjectWrites in_doubt;
-  for (ObjectDifference& one : DifferencesBetween(StateAfter(backup, backup.transactions.size()), backup.after)) {
-    if (written_by_command_.contains(one.id)) continue;
-    if (backup.is_in_doubt) {
+  const DatabaseState expected = StateAfter(backup, backup.transactions.size());
+  for (ObjectDifference& one : WithMembers(DifferencesBetween(expected, backup.after), contrast_)) {
+    if (IsWrittenByCommand(one)) continue;
+    if (backup.is_in_doubt && !one.group_size && of_transactions.contains({one.id.kind, one.id.parent})) {
+      known_.insert(one.id.Whole());
       in_doubt.emplace_back(one.id, one.seen);
-    } else if (one.expected && (!one.seen || backup.has_crashed)) {
-      lost.push_back(std::move(one));
-    } else {
-      written_by_command_.insert(one.id);
+    } else if (!AcceptFromCommand(one)) {
+      harmed.push_back(std::move(one));
     }
   }
   if (backup.is_in_doubt) {
     if (backup.latest == backup.transactions.size()) ++backup.latest;
     backup.transactions.push_back(std::move(in_doubt));
   }
-  for (const auto& [id, value] : backup.before) known_.insert(id.Whole());
-  for (const ObjectWrites& writes : backup.transactions) {
-    for (const auto& [id, value] : writes) known_.insert(id.Whole());
-  }
-  const char* const code = backup.has_crashed ? "database.loses-data" : "backup.destroys-data";
-  if (lost.empty()) return Checked(std::nullopt);
-  return Checked(
-      Violation(code, {{"snapshot", backup.backup}, {"difference_count", lost.size()}}, DifferenceLines(lost, kinds_)));
+  if (harmed.empty()) return Checked(std::nullopt);
+  const bool has_lost = std::ranges::any_of(harmed, [](const ObjectDifference& one) { return !one.seen; });
+  const char* const code = backup.has_crashed ? "database.loses-data"
+                           : has_lost         ? "backup.destroys-data"
+                                              : "backup.changes-data";
+  return Checked(Violation(code, {{"snapshot", backup.backup}, {"difference_count", harmed.size()}},
+                           DifferenceLines(harmed, kinds_)));
 }
 
-DrillJudge::Comparison DrillJudge::Compare(Wanted wanted, DatabaseState restored) const {
-  LeaveOutUncompared(&restored);
-  if (wanted.is_open && MomentWith(restored, wanted.period + 1)) {
-    Comparison comparison;
-    for (const auto& [id, value] : restored) comparison.compared.insert(id.kind);
-    return comparison;
+bool DrillJudge::IsWrittenByCommand(const ObjectDifference& one) const {
+  if (one.expected && one.more > 0 && one.id.parent.empty()) return false;  // Nobody knows whose the others are.
+  if (made_by_command_.contains(one.id.Whole())) return true;
+  return one.expected && one.more == 0 && added_by_command_.contains(one.id);
+}
+
+bool DrillJudge::AcceptFromCommand(const ObjectDifference& one) {
+  if (one.expected) return false;
+  if (!known_.contains(one.id.Whole())) {
+    made_by_command_.insert(one.id.Whole());
+    return true;
   }
-  const BackupSeen& backup = periods_.at(wanted.period);
+  if (!one.group_size || !users_objects_.contains(one.id.parent)) return false;
+  extended_by_command_.insert(one.id.parent);
+  added_by_command_.insert(one.id);
+  return true;
+}
+
+std::vector<ObjectDifference> DrillJudge::Wrong(std::vector<ObjectDifference> differences, Comparison* excused) const {
+  std::vector<ObjectDifference> wrong;
+  for (ObjectDifference& one : WithMembers(std::move(differences), contrast_)) {
+    const bool is_log_entry = !one.expected && one.group_size && extended_by_command_.contains(one.id.parent);
+    if (is_log_entry || IsWrittenByCommand(one)) continue;
+    if (!one.expected && !known_.contains(one.id.Whole())) {
+      if (excused != nullptr) excused->added.insert(one.id.Whole());
+    } else if (!one.defect.empty() && one.more == 0 && !users_objects_.contains(one.id.Whole())) {
+      if (excused != nullptr) excused->defects.insert(one.defect);
+    } else {
+      wrong.push_back(std::move(one));
+    }
+  }
+  return wrong;
+}
+
+DrillJudge::Comparison DrillJudge::Compare(Wanted wanted, const DatabaseState& restored) const {
+  const std::optional<Moment> later = wanted.is_open ? MomentWith(restored, wanted.period + 1) : std::nullopt;
+  const BackupSeen& backup = periods_.at(later ? later->period : wanted.period);
   const MomentTable moments(backup, restored);
   const size_t best = moments.Best(backup.earliest);
-  const size_t allowed = std::clamp(best, backup.earliest, wanted.is_open ? backup.transactions.size() : backup.latest);
-  DatabaseState expected = StateAfter(backup, allowed);
-  LeaveOutUncompared(&expected);
-  const std::vector<ObjectDifference> differences = DifferencesBetween(expected, restored);
+  const size_t last = wanted.is_open ? backup.transactions.size() : backup.latest;
+  const size_t allowed = later ? later->transactions : std::clamp(best, backup.earliest, last);
+  const DatabaseState expected = StateAfter(backup, allowed);
 
   Comparison comparison;
-  for (const auto& [id, value] : expected) comparison.compared.insert(id.kind);
+  const std::vector<ObjectDifference> differences = Wrong(DifferencesBetween(expected, restored), &comparison);
+  for (const auto& [id, value] : expected) {
+    if (!made_by_command_.contains(id.Whole())) comparison.compared.insert(id.kind);
+  }
   for (const ObjectDifference& one : differences) comparison.wrong.insert(one.id.kind);
   if (differences.empty()) return comparison;
 
@@ -152,9 +191,11 @@ std::optional<DrillJudge::Moment> DrillJudge::MomentWith(const DatabaseState& st
   for (uint32_t period = first; period <= periods(); ++period) {
     const BackupSeen& seen = periods_.at(period);
     const size_t best = MomentTable(seen, state).Best(0);
-    DatabaseState nearest = StateAfter(seen, best);
-    LeaveOutUncompared(&nearest);
-    if (DifferencesBetween(nearest, state).empty()) return Moment{period, best};
+    const std::vector<ObjectDifference> differences = DifferencesBetween(StateAfter(seen, best), state);
+    // A look at the members of a group takes time, and most periods are ruled out without one.
+    std::vector<ObjectDifference> plain = differences;
+    std::erase_if(plain, [](const ObjectDifference& one) { return one.IsOfGroup(); });
+    if (Wrong(std::move(plain), nullptr).empty() && Wrong(differences, nullptr).empty()) return Moment{period, best};
   }
   return std::nullopt;
 }
@@ -165,15 +206,9 @@ int64_t DrillJudge::TransactionsBefore(Moment moment) const {
   return static_cast<int64_t>(all);
 }
 
-void DrillJudge::LeaveOutUncompared(DatabaseState* state) const {
-  std::erase_if(*state, [this](const auto& object) {
-    return written_by_command_.contains(object.first) || !known_.contains(object.first.Whole());
-  });
-}
-
 std::set<std::string> DrillJudge::WrittenByCommand() const {
-  std::set<std::string> wholes;
-  for (const ObjectId& id : written_by_command_) wholes.insert(id.Whole());
+  std::set<std::string> wholes = made_by_command_;
+  wholes.insert(extended_by_command_.begin(), extended_by_command_.end());
   return wholes;
 }
 

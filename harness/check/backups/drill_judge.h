@@ -5,8 +5,9 @@
 // of moments: the state before it, and that after each transaction. When the history forks, the older state simply
 // begins the next period.
 //
-// Two kinds of objects are not compared: those that the backup command itself writes, such as its own log table, and
-// those of a restored database that the original never had. One thread.
+// A second property: a backup command leaves the original as it was. It may only make objects of its own, do with them
+// what it likes, and add rows to a table of the user's, such as a log. None of that is compared in a restore, nor is an
+// object of a restored database that the original never had; both are named. One thread.
 
 #ifndef HARNESS_CHECK_BACKUPS_DRILL_JUDGE_H_
 #define HARNESS_CHECK_BACKUPS_DRILL_JUDGE_H_
@@ -39,9 +40,14 @@ struct BackupSeen {
 
 class DrillJudge final : public Judge {
  public:
-  explicit DrillJudge(std::vector<ObjectKind> kinds) : Judge("restore"), kinds_(std::move(kinds)) {}
+  // `users_objects` has ObjectId::Whole of all that the user has added to the sample database.
+  DrillJudge(std::vector<ObjectKind> kinds, std::set<std::string> users_objects, GroupContrast contrast)
+      : Judge("restore"),
+        kinds_(std::move(kinds)),
+        users_objects_(std::move(users_objects)),
+        contrast_(std::move(contrast)) {}
 
-  // Returns a violation if the original has lost something. Periods count from 1, in the order of the calls.
+  // Returns a violation if the original has changed. Periods count from 1, in the order of the calls.
   std::optional<Violation> OnPeriod(BackupSeen period);
   uint32_t periods() const { return static_cast<uint32_t>(periods_.size()); }
 
@@ -54,17 +60,23 @@ class DrillJudge final : public Judge {
     std::optional<Violation> violation;
     std::set<std::string> compared;  // the kinds of which there was an object
     std::set<std::string> wrong;     // and those of which one differs
+    std::set<std::string> added;     // ObjectId::Whole of what the original never had
+    std::set<std::string> defects;   // known ones of tools, which have spoilt only values of the sample
     // Present if the state is right but for its moment: how many transactions it lacks. Negative: it has too many.
     std::optional<int64_t> lacking;
   };
   // REQUIRES: OnPeriod has got the period.
-  Comparison Compare(Wanted wanted, DatabaseState restored) const;
+  Comparison Compare(Wanted wanted, const DatabaseState& restored) const;
 
   // Returns what the backup command has written itself, as in "table public.backup_log".
   std::set<std::string> WrittenByCommand() const;
 
  private:
-  void LeaveOutUncompared(DatabaseState* state) const;
+  bool IsWrittenByCommand(const ObjectDifference& one) const;
+  // Returns whether the command may make this change of the original, and remembers it if so.
+  bool AcceptFromCommand(const ObjectDifference& one);
+  // Returns the differences that count against a restore. `excused`, which may be null, gets the others.
+  std::vector<ObjectDifference> Wrong(std::vector<ObjectDifference> differences, Comparison* excused) const;
   struct Moment {
     uint32_t period = 0;
     size_t transactions = 0;
@@ -75,9 +87,13 @@ class DrillJudge final : public Judge {
   int64_t TransactionsBefore(Moment moment) const;
 
   const std::vector<ObjectKind> kinds_;
+  const std::set<std::string> users_objects_;
+  const GroupContrast contrast_;
   std::map<uint32_t, BackupSeen> periods_;
-  std::set<std::string> known_;  // ObjectId::Whole of everything that the original ever had
-  std::set<ObjectId> written_by_command_;
+  std::set<std::string> known_;                // ObjectId::Whole of everything that the original ever had
+  std::set<std::string> made_by_command_;      // ObjectId::Whole
+  std::set<std::string> extended_by_command_;  // the user's tables to which it adds rows
+  std::set<ObjectId> added_by_command_;        // those rows
 };
 
 }  // namespace holdfast::check

@@ -294,6 +294,9 @@ constexpr Code kCodes[] = {
     {.name = "backup.destroys-data",
      .sentence = "the backup command has removed data from the database that it backs up",
      .meaning = "The original lacks objects after a run of the command of --save."},
+    {.name = "backup.changes-data",
+     .sentence = "the backup command has changed data in the database that it backs up",
+     .meaning = "A run of the command of --save has changed objects of the original that are not its own."},
     {.name = "database.loses-data",
      .sentence =
          "the database itself has lost or changed data in a crash, before any restore; this is not about your backup",

@@ -9,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "harness/driver/host/server_files.h"
@@ -21,20 +22,11 @@ namespace {
 
 using plan::Drill;
 
-constexpr uint32_t kSampleCallMsMax = 600'000;
 constexpr int64_t kShutdownMsMax = 30'000;
-// After so many backups that have written nothing to the database, the command is taken to be one that only reads.
-constexpr uint32_t kHarmlessSavesLeast = 2;
 constexpr int kLastKindsRead = 2;
 constexpr std::streamoff kLogBytesShown = 8'000;
 constexpr const char* kAsideSuffix = ".aside";
 constexpr const char* kOlderSuffix = ".older";
-
-Request SampleRequest() {
-  Request request;
-  request.set_deadline_ms(kSampleCallMsMax);
-  return request;
-}
 
 }  // namespace
 
@@ -50,7 +42,8 @@ DriverDrillSite::DriverDrillSite(std::unique_ptr<LiveSystem> system, Options opt
       options_(std::move(options)),
       procedure_(ProcedureOf(options_.commands, system_->description())),
       folders_(folders),
-      beside_(system_.get(), options_.commands, "second-command") {}
+      beside_(system_.get(), options_.commands, "second-command"),
+      reader_(&system_->channel()) {}
 
 // The servers may have files of the repository open.
 DriverDrillSite::~DriverDrillSite() {
@@ -59,6 +52,19 @@ DriverDrillSite::~DriverDrillSite() {
 }
 
 absl::Status DriverDrillSite::Open() {
+  absl::Status status = Populate();
+  if (status.ok()) status = Load();
+  if (status.ok()) status = SetUp();
+  const absl::StatusOr<check::DatabaseState> state = status.ok() ? reader_.Survey() : status;
+  if (!state.ok()) return state.status();
+  original_ = *state;
+  if (const std::optional<std::set<std::string>>& sample = options_.groundwork.sample_objects) {
+    std::ranges::set_difference(WholesOf(*state), *sample, std::inserter(users_objects_, users_objects_.end()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status DriverDrillSite::Populate() {
   auto repository = RepositoryDisk::Open(
       system_.get(), options_.faults == plan::DrillFaults::kNone ? std::nullopt : std::optional(options_.disk),
       options_.commands.sandbox.value_or(SandboxOptions()).repositories);
@@ -66,17 +72,53 @@ absl::Status DriverDrillSite::Open() {
   repository_ = *std::move(repository);
   commands_ =
       std::make_unique<ProcedureCommands>(system_.get(), options_.commands, repository_->directory(), options_.choices);
-  absl::Status status = system_->Start();
+  const Groundwork& groundwork = options_.groundwork;
+  for (const Description::Hazard& hazard : system_->description().hazards()) {
+    if (std::ranges::count(groundwork.hazards, hazard.name()) == 0) continue;
+    remarks_.insert(
+        absl::StrCat("warning: your commands meet a known defect, so the sample was tested without such values: ",
+                     hazard.warning()));
+  }
+  const absl::Status started = system_->Start();
+  if (!started.ok() || !groundwork.image.empty()) return started;
   Request populate = SampleRequest();
-  populate.mutable_populate();
-  if (status.ok()) status = system_->Ask(populate).status();
-  if (!status.ok()) return status;
-  const absl::StatusOr<std::string> version = commands_->Prepare();
+  populate.mutable_populate()->mutable_without()->Add(groundwork.hazards.begin(), groundwork.hazards.end());
+  return system_->Ask(populate).status();
+}
+
+absl::Status DriverDrillSite::Load() {
+  const Groundwork& groundwork = options_.groundwork;
+  commands_->set_load_ms(groundwork.load_ms);
+  if (!options_.commands.load.empty() && !groundwork.why_no_image.empty()) {
+    remarks_.insert("--load ran again for each plan, since " + groundwork.why_no_image);
+  }
+  return groundwork.image.empty() ? commands_->Load() : absl::OkStatus();
+}
+
+absl::Status DriverDrillSite::SetUp() {
+  const absl::StatusOr<std::string> version = commands_->SetUp();
   if (!version.ok()) return version.status();
   if (!version->empty()) remarks_.insert("the recipe's tool was " + *version);
   // The repository was set up long ago.
-  if (repository_->disk() != nullptr) status = repository_->disk()->Sync();
+  const absl::Status status = repository_->disk() != nullptr ? repository_->disk()->Sync() : absl::OkStatus();
   return status.ok() ? AwaitService(system_.get()) : status;
+}
+
+absl::Status DriverDrillSite::KeepMachine() {
+  if (machine_ || system_->sandbox() == nullptr) return absl::OkStatus();
+  auto taken = FileCheckpoint::Take(system_->sandbox()->view(), system_->guard().directory() + "/checkpoint");
+  if (!taken.ok()) return taken.status();
+  machine_ = *std::move(taken);
+  return absl::OkStatus();
+}
+
+std::string DriverDrillSite::ChangedFile() const {
+  std::error_code error;
+  const SandboxOptions sandbox = options_.commands.sandbox.value_or(SandboxOptions());
+  for (const std::string& folder : sandbox.repositories) {
+    if (!std::filesystem::is_empty(folder, error)) return folder;
+  }
+  return machine_ ? machine_->FirstChange() : "";
 }
 
 std::vector<check::ObjectKind> DriverDrillSite::Kinds() const {
@@ -109,7 +151,7 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   Period period;
   absl::Status status = BringOriginalBack();
   if (status.ok()) status = Change(step.drill().changes(), step.salt(), &period);
-  absl::StatusOr<check::DatabaseState> state = !status.ok() ? status : original_ ? *original_ : Survey();
+  absl::StatusOr<check::DatabaseState> state = !status.ok() ? status : original_ ? *original_ : reader_.Survey();
   if (!state.ok()) return state.status();
   period.seen.before = *std::move(state);
 
@@ -140,17 +182,8 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   period.is_elsewhere = !procedure_.is_recipe && std::filesystem::is_empty(commands_->Backup(backup).folder, error);
   if (!period.is_elsewhere) folders_->EndAllTurns();
 
-  check::DatabaseState expected = period.seen.before;
-  for (const check::ObjectWrites& writes : period.seen.transactions) check::ApplyWrites(writes, &expected);
-  // A look at the original takes as long as a small backup.
-  const bool is_calm = period.command.struck.empty() && !period.seen.is_in_doubt && !period.seen.has_crashed;
-  const bool is_harmless =
-      action != Drill::BACKUP || (harmless_saves_ >= kHarmlessSavesLeast && period.command.succeeded);
-  state = is_calm && is_harmless ? expected : Survey();
+  state = reader_.Survey();
   if (!state.ok()) return state.status();
-  if (action == Drill::BACKUP && !(is_calm && is_harmless) && period.command.succeeded) {
-    harmless_saves_ = check::DifferencesBetween(expected, *state).empty() ? harmless_saves_ + 1 : 0;
-  }
   original_ = period.seen.after = *std::move(state);
   return period;
 }
@@ -188,6 +221,8 @@ absl::Status DriverDrillSite::BringOriginalBack() {
 }
 
 absl::Status DriverDrillSite::StartAsOriginal() {
+  if (absl::Status back = RollMachineBack(); !back.ok()) return back;
+  machine_.reset();
   original_.reset();
   has_restored_server_ = false;
   system_->set_goes_on(true);
@@ -219,7 +254,10 @@ absl::Status DriverDrillSite::ReturnToFiles(bool on_new_timeline) {
 absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& target, Server server,
                                                              const plan::Step& step) {
   system_->set_goes_on(server == Server::kSuccessor);
-  absl::Status status = server == Server::kAsItIs && has_restored_server_ ? absl::OkStatus() : MakeNewServer(server);
+  const bool keeps_server = has_restored_server_ && (server == Server::kAsItIs || server == Server::kFilled);
+  absl::Status status = !keeps_server               ? MakeNewServer(server)
+                        : server == Server::kFilled ? RollMachineBack()
+                                                    : absl::OkStatus();
   has_restored_server_ = server != Server::kSuccessor;
   if (status.ok()) status = repository_->TakeCalls().status();
   if (!status.ok()) return status;
@@ -241,6 +279,10 @@ absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& targe
   absl::StatusOr<CommandRun> run = commands_->Run(commands_->Restore(target), company);
   if (!run.ok()) return run.status();
   Restored restored{.command = *std::move(run)};
+  for (const Description::Hazard& hazard : system_->description().hazards()) {
+    if (!absl::StrContains(restored.command.ending, hazard.complaint())) continue;
+    absl::StrAppend(&restored.command.ending, "; your data meets a known defect: ", hazard.warning());
+  }
   if (fault == Drill::NO_FAULT && company.watch && restored.command.succeeded) {
     counted.system_calls = system_->user_backup()->details().counts;
   }
@@ -252,6 +294,7 @@ absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& targe
   if (server == Server::kSuccessor) {
     is_aside_ = false;
     original_.reset();
+    machine_.reset();
   }
   return restored;
 }
@@ -277,7 +320,7 @@ absl::Status DriverDrillSite::ReadRestored(Ambush* ambush, Restored* restored) {
   if (!status.ok() && !was_struck && !ambush->struck().empty()) command.succeeded = false;
   if (!command.succeeded && (!command.struck.empty() || !system_->nodes().IsUp(1))) return absl::OkStatus();
   restored->has_started = status.ok();
-  absl::StatusOr<check::DatabaseState> state = status.ok() ? Survey() : status;
+  absl::StatusOr<check::DatabaseState> state = status.ok() ? reader_.Survey() : status;
   if (state.ok()) {
     restored->state = *std::move(state);
     return absl::OkStatus();
@@ -291,25 +334,15 @@ absl::Status DriverDrillSite::ReadRestored(Ambush* ambush, Restored* restored) {
 
 absl::Status DriverDrillSite::MakeNewServer(Server server) {
   system_->nodes().ReusePrepared();
-  const absl::Status started = system_->StartAnew();
+  for (uint32_t n = 1; n <= system_->nodes().size(); ++n) system_->nodes().Kill(n);
+  absl::Status status = machine_ ? RollMachineBack() : KeepMachine();
+  if (status.ok()) status = system_->StartAnew();
   Request provide = SampleRequest();
   provide.mutable_provide()->set_nothing(server == Server::kBare);
-  return started.ok() ? system_->Ask(provide).status() : started;
+  return status.ok() ? system_->Ask(provide).status() : status;
 }
 
 // --- Both
-
-absl::StatusOr<check::DatabaseState> DriverDrillSite::Survey() {
-  Request request = SampleRequest();
-  request.mutable_survey();
-  const Answer answer = system_->channel().CallAndWait(request);
-  if (!system_->channel().health().ok()) return system_->channel().health();
-  if (answer.outcome() == Answer::fail) return absl::DataLossError(answer.reason());
-  if (answer.outcome() != Answer::ok) return absl::UnavailableError("the database can't be read: " + answer.reason());
-  check::DatabaseState state;
-  check::ApplyWrites(WritesOf(answer.survey()), &state);
-  return state;
-}
 
 uint64_t DriverDrillSite::ElapsedMs() const {
   return static_cast<uint64_t>((std::chrono::steady_clock::now() - made_) / std::chrono::milliseconds(1));
@@ -317,6 +350,7 @@ uint64_t DriverDrillSite::ElapsedMs() const {
 
 std::vector<std::string> DriverDrillSite::Remarks() const {
   std::vector<std::string> remarks(remarks_.begin(), remarks_.end());
+  std::ranges::copy(reader_.notes(), std::back_inserter(remarks));
   if (system_->user_backup()->has_changed_owners()) {
     remarks.emplace_back(
         "a restore left files that do not belong to the database's user; Holdfast changed their owner");

@@ -15,8 +15,10 @@
 
 #include "harness/cluster/drill_site.h"
 #include "harness/driver/drill/loaded_action.h"
+#include "harness/driver/drill/sample_reader.h"
 #include "harness/driver/drill/shared_folders.h"
 #include "harness/driver/host/live_system.h"
+#include "harness/driver/sandbox/file_checkpoint.h"
 #include "harness/plan/generate/drill_plans.h"
 
 namespace holdfast::driver {
@@ -26,11 +28,21 @@ plan::BackupProcedure ProcedureOf(const BackupCommands& commands, const Descript
 
 class DriverDrillSite final : public DrillSite {
  public:
+  // What was done once for all plans; see preflight.h.
+  struct Groundwork {
+    std::vector<std::string> hazards = {};  // the names of those that the commands have met
+    std::string image = {};  // Not empty: the server's files after --load, with which the system was created.
+    std::string why_no_image = {};
+    uint64_t load_ms = 0;
+    // ObjectId::Whole of all objects before --load and the recipe's `setup`; nullopt if there is neither.
+    std::optional<std::set<std::string>> sample_objects = {};
+  };
   struct Options {
     BackupCommands commands;
     plan::DrillFaults faults = plan::DrillFaults::kNone;      // those of the campaign
     process::disk::Model disk = process::disk::Model::kExt4;  // of the repository
     std::vector<std::string> choices = {};                    // of the recipe, as "NAME=value"
+    Groundwork groundwork = {};
   };
   // `folders` outlives the object.
   DriverDrillSite(std::unique_ptr<LiveSystem> system, Options options, const SharedFolders* folders);
@@ -38,8 +50,23 @@ class DriverDrillSite final : public DrillSite {
 
   // InvalidArgument: the command of --load or the recipe's `setup` has failed.
   absl::Status Open() override;
+  // These are the steps of Open, in their order.
+  absl::Status Populate();
+  absl::Status Load();
+  absl::Status SetUp();
+  uint64_t load_ms() const { return commands_->load_ms(); }
+  SampleReader& reader() { return reader_; }
+  // Remembers the files of the sandbox, if there is one. The next new server finds them as they are now.
+  absl::Status KeepMachine();
+  // Returns a file of the sandbox or of a repository that has changed since; empty if there is none.
+  std::string ChangedFile() const;
+
   plan::BackupProcedure Procedure() const override { return procedure_; }
   std::vector<check::ObjectKind> Kinds() const override;
+  std::set<std::string> UsersObjects() const override { return users_objects_; }
+  absl::StatusOr<std::vector<check::ObjectDifference>> Contrast(const check::ObjectDifference& group) override {
+    return reader_.Contrast(group);
+  }
   std::string WhyNot(plan::Drill::Fault fault) const override;
   absl::StatusOr<Period> Perform(uint32_t backup, const plan::Step& step) override;
   absl::StatusOr<CommandRun> List() override;
@@ -62,8 +89,7 @@ class DriverDrillSite final : public DrillSite {
   absl::Status MakeNewServer(Server server);
   // Starts the server that a restore has left, if that is of use, and looks at it.
   absl::Status ReadRestored(Ambush* ambush, Restored* restored);
-  // DataLoss: the server refuses to show what it holds.
-  absl::StatusOr<check::DatabaseState> Survey();
+  absl::Status RollMachineBack() { return machine_ ? machine_->RollBack() : absl::OkStatus(); }
 
   const std::unique_ptr<LiveSystem> system_;
   const Options options_;
@@ -73,6 +99,9 @@ class DriverDrillSite final : public DrillSite {
   std::unique_ptr<RepositoryDisk> repository_;
   std::unique_ptr<ProcedureCommands> commands_;
   UserBackup beside_;
+  SampleReader reader_;
+  std::set<std::string> users_objects_;
+  std::optional<FileCheckpoint> machine_;         // as the first restore since the original last ran has found it
   std::optional<check::DatabaseState> original_;  // nullopt: it has changed since the last survey
   bool is_aside_ = false;                         // The original is down, and its files lie beside the nodes'.
   bool has_restored_server_ = false;              // The nodes are as a test restore has left them.
@@ -80,7 +109,6 @@ class DriverDrillSite final : public DrillSite {
   std::map<plan::Drill::Target, CountedOperations> counted_restores_;
   bool has_notifier_ = true;  // No backup has shown that the machine lacks one.
   uint32_t last_transaction_ = 0;
-  uint32_t harmless_saves_ = 0;  // in a row
   std::set<std::string> remarks_;
 };
 

@@ -1,43 +1,25 @@
 #include "harness/driver/drill/preflight.h"
 
-#include <fcntl.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <array>
-#include <csignal>
-#include <functional>
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <memory>
+#include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "harness/driver/drill/driver_drill_site.h"
-#include "harness/process/errno_status.h"
+#include "harness/driver/drill/child_work.h"
+#include "harness/driver/host/server_files.h"
+#include "harness/history/utf8.h"
 
 namespace holdfast::driver {
 namespace {
 
-// Returns the message of the error that the work has in a child process, as InvalidArgument.
-absl::Status InChildProcess(const std::function<absl::Status()>& work) {
-  std::array<int, 2> ends{};
-  if (pipe2(ends.data(), O_CLOEXEC) != 0) return process::ErrnoStatus("pipe");
-  const pid_t child = fork();
-  if (child == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    const std::string message(work().message());
-    _exit(write(ends[1], message.data(), message.size()) < 0 ? 1 : 0);
-  }
-  close(ends[1]);
-  std::string message(1 << 12, '\0');
-  int ending = 0;
-  const bool has_ended = child > 0 && waitpid(child, &ending, 0) == child && ending == 0;
-  message.resize(has_ended ? static_cast<size_t>(std::max<ssize_t>(0, read(ends[0], message.data(), message.size())))
-                           : 0);
-  close(ends[0]);
-  if (!has_ended) return absl::CancelledError("the trial of the commands was interrupted");
-  return message.empty() ? absl::OkStatus() : absl::InvalidArgumentError(message);
-}
+using Texts = std::vector<std::string>;
 
 absl::Status TrySandbox(const LiveSystem::Options& options, const Description& description) {
   const auto guard = RunGuard::Start({.parent = options.work_parent, .guard_binary = options.guard_binary});
@@ -61,27 +43,128 @@ absl::Status TrySandbox(const LiveSystem::Options& options, const Description& d
       absl::StrCat(status.message(), " in the sandbox, where /run, /dev and repositories are empty"));
 }
 
-absl::Status TryLoad(const LiveSystem::Options& options) {
-  absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
-  if (!system.ok()) return system.status();
-  const SharedFolders folders;
-  DriverDrillSite::Options site{.commands = options.backup};
-  const Recipe recipe = options.backup.recipe.value_or(Recipe());
+DriverDrillSite::Options SiteOptionsOf(const BackupCommands& commands, const Texts& hazards) {
+  DriverDrillSite::Options site{.commands = commands, .groundwork = {.hazards = hazards}};
+  const Recipe recipe = commands.recipe.value_or(Recipe());
   for (const RecipeOptions::Choice& choice : recipe.options.choices()) {
     site.choices.push_back(absl::StrCat(choice.name(), "=", choice.values(0)));
   }
-  return DriverDrillSite(*std::move(system), site, &folders).Open();
+  return site;
+}
+
+// Returns the names of the hazards with which a restore of the plain sample fails. The plans report all else.
+Texts MetHazards(LiveSystem::Options options, const Description& description) {
+  options.backup.load.clear();
+  absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
+  if (!system.ok()) return {};
+  const SharedFolders folders;
+  DriverDrillSite site(*std::move(system), SiteOptionsOf(options.backup, {}), &folders);
+  plan::Step step;
+  step.mutable_drill()->set_pace(1'000'000);
+  if (!site.Open().ok()) return {};
+  const absl::StatusOr<DrillSite::Period> saved = site.Perform(1, step);
+  if (!saved.ok() || !saved->command.succeeded) return {};
+  const Texts& lines = saved->command.lines;
+  const bool has_name = !site.Procedure().is_recipe || site.Procedure().restores_names;
+  const absl::StatusOr<DrillSite::Restored> restored =
+      site.Restore({has_name ? plan::Drill::NAME : plan::Drill::LATEST, 1, lines.empty() ? "" : lines.back()},
+                   DrillSite::Server::kProvided, step);
+  Texts met;
+  for (const Description::Hazard& hazard : description.hazards()) {
+    if (restored.ok() && absl::StrContains(restored->command.ending, hazard.complaint())) met.push_back(hazard.name());
+  }
+  return met;
+}
+
+// Returns why a copy of the server's files can't stand for a run of --load; empty if `image` is such a copy now.
+absl::StatusOr<std::string> MakeImage(DriverDrillSite* site, LiveSystem* system, const std::string& image) {
+  const absl::StatusOr<check::DatabaseState> loaded = site->reader().Survey();
+  if (!loaded.ok()) return absl::InvalidArgumentError(absl::StrCat("--load: ", loaded.status().message()));
+  constexpr int64_t kLoadedShutdownMsMax = 600'000;
+  SystemNodes& nodes = system->nodes();
+  nodes.Terminate(1, kLoadedShutdownMsMax);
+  absl::Status status = WriteImage(&nodes, nodes.places()[0].dir(), image);
+  if (status.ok()) status = system->Start();
+  const absl::StatusOr<check::DatabaseState> restarted = status.ok() ? site->reader().Survey() : status;
+  if (!restarted.ok()) return absl::StrCat("its data can't be kept: ", restarted.status().message());
+  const std::vector<check::ObjectDifference> lost = check::WithMembers(
+      check::DifferencesBetween(*loaded, *restarted),
+      [site](const check::ObjectDifference& group) { return site->Contrast(group).value_or(std::vector{group}); });
+  return lost.empty() ? "" : absl::StrCat("a restart of the server changes the ", lost[0].id.Whole());
+}
+
+// Returns the image, why there is none, the milliseconds of the load, and then the objects of the plain sample.
+absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& hazards, const BeginStep& begin) {
+  absl::StatusOr<std::unique_ptr<LiveSystem>> created = LiveSystem::Create(options);
+  if (!created.ok()) return created.status();
+  LiveSystem* const system = created->get();
+  const SharedFolders folders;
+  DriverDrillSite site(*std::move(created), SiteOptionsOf(options.backup, hazards), &folders);
+  absl::Status status = site.Populate();
+  const absl::StatusOr<check::DatabaseState> sample = status.ok() ? site.reader().Survey() : status;
+  if (status = sample.status(); status.ok()) status = site.KeepMachine();
+  begin("--load: running the command");
+  if (status.ok()) status = site.Load();
+  if (!status.ok()) return status;
+
+  const std::string image = system->guard().directory() + "/image";
+  absl::StatusOr<std::string> why_none = "";
+  if (!system->description().movable_files() || system->nodes().size() > 1) {
+    why_none = "the files of these servers can't be moved";
+  } else if (system->network() == nullptr && !system->description().embedded()) {
+    why_none = "the server has other ports in each";
+  } else if (const std::string file = site.ChangedFile(); !file.empty()) {
+    why_none = "it changes " + history::ReadableText(file);
+  } else if (!options.backup.load.empty()) {
+    begin("--load: reading the database, and keeping its files for all plans");
+    why_none = MakeImage(&site, system, image);
+  }
+  begin("--recipe: running its setup");
+  if (status = why_none.status(); status.ok()) status = site.SetUp();
+  if (!status.ok()) return status;
+  const bool has_image = !options.backup.load.empty() && why_none->empty();
+  if (has_image) system->guard().KeepDirectory();
+  Texts results = {has_image ? image : "", *why_none, absl::StrCat(site.load_ms())};
+  std::ranges::copy(WholesOf(*sample), std::back_inserter(results));
+  return results;
+}
+
+void RemoveAllBeside(const std::filesystem::path& kept) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(kept.parent_path(), error)) {
+    if (entry.path() != kept) std::filesystem::remove_all(entry.path(), error);
+  }
 }
 
 }  // namespace
 
-absl::Status Preflight(const LiveSystem::Options& options, const Description& description) {
-  absl::Status status;
-  if (options.backup.is_sandboxed()) status = InChildProcess([&] { return TrySandbox(options, description); });
+absl::StatusOr<DriverDrillSite::Groundwork> Preflight(const LiveSystem::Options& options,
+                                                      const Description& description) {
+  absl::StatusOr<Texts> results = Texts();
+  if (options.backup.is_sandboxed()) {
+    results = InChildProcess([&](const BeginStep&) -> absl::StatusOr<Texts> {
+      const absl::Status status = TrySandbox(options, description);
+      return status.ok() ? absl::StatusOr<Texts>(Texts()) : status;
+    });
+  }
+  if (results.ok() && options.backup.covers != covers_missing && !description.hazards().empty()) {
+    results = InChildProcess([&](const BeginStep& begin) {
+      begin("trying your commands on values that meet known defects");
+      return MetHazards(options, description);
+    });
+  }
+  if (!results.ok()) return results.status();
+  DriverDrillSite::Groundwork groundwork{.hazards = *std::move(results)};
   const bool has_setup = options.backup.recipe && options.backup.recipe->Has("setup");
-  if (status.ok() && (has_setup || !options.backup.load.empty()))
-    status = InChildProcess([&] { return TryLoad(options); });
-  return status;
+  if (!has_setup && options.backup.load.empty()) return groundwork;
+  results = InChildProcess([&](const BeginStep& begin) { return TryLoad(options, groundwork.hazards, begin); });
+  if (!results.ok()) return results.status();
+  groundwork.image = (*results)[0];
+  groundwork.why_no_image = (*results)[1];
+  groundwork.load_ms = std::stoull((*results)[2]);
+  groundwork.sample_objects.emplace(results->begin() + 3, results->end());
+  if (!groundwork.image.empty() && !options.keeps_data) RemoveAllBeside(groundwork.image);
+  return groundwork;
 }
 
 }  // namespace holdfast::driver

@@ -1,16 +1,20 @@
-// Finds out before the first plan whether a user's commands can be tested at all.
+// Finds out before the first plan whether a user's commands can be tested at all, and does what all plans share.
 
 #ifndef HARNESS_DRIVER_DRILL_PREFLIGHT_H_
 #define HARNESS_DRIVER_DRILL_PREFLIGHT_H_
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "harness/driver/drill/driver_drill_site.h"
 #include "harness/driver/host/live_system.h"
 
 namespace holdfast::driver {
 
-// Makes the sandbox once, and runs the command of --load once, in a child process. Returns InvalidArgument with a line
-// for the user if either fails. REQUIRES: this process has one thread.
-absl::Status Preflight(const LiveSystem::Options& options, const Description& description);
+// Makes the sandbox, tries the commands on the driver's hazards, and runs --load and the recipe's `setup`, each in a
+// child process. A step that takes long is reported on the standard error. The image of the loaded database lies below
+// `options.work_parent`, and the caller removes it. Returns InvalidArgument with a line for the user if something
+// fails. REQUIRES: this process has one thread.
+absl::StatusOr<DriverDrillSite::Groundwork> Preflight(const LiveSystem::Options& options,
+                                                      const Description& description);
 
 }  // namespace holdfast::driver
 

@@ -13,7 +13,6 @@
 namespace holdfast::driver {
 namespace {
 
-// The limits of the commands grow with the time that the user's own data took to load.
 constexpr uint32_t kLoadMsMax = 3'600'000;
 constexpr uint32_t kSaveMsLeast = 60'000;
 constexpr uint32_t kRestoreMsLeast = 120'000;
@@ -30,18 +29,20 @@ ProcedureCommands::ProcedureCommands(LiveSystem* system, BackupCommands commands
       recipe_(system->guard().directory() + "/recipe"),
       state_(system->guard().directory() + "/state") {}
 
-absl::StatusOr<std::string> ProcedureCommands::Prepare() {
+absl::Status ProcedureCommands::Load() {
+  if (commands_.load.empty()) return absl::OkStatus();
+  const absl::StatusOr<CommandRun> load = Run({.title = "the command of --load",
+                                               .command = commands_.load,
+                                               .folder = system_->guard().directory() + "/snapshot-0",
+                                               .deadline_ms = kLoadMsMax},
+                                              {});
+  if (!load.ok()) return load.status();
+  load_ms_ = load->took_ms;
+  return load->succeeded ? absl::OkStatus() : absl::InvalidArgumentError("--load: " + load->ending);
+}
+
+absl::StatusOr<std::string> ProcedureCommands::SetUp() {
   using Job = UserBackup::Job;
-  if (!commands_.load.empty()) {
-    const absl::StatusOr<CommandRun> load = Run({.title = "the command of --load",
-                                                 .command = commands_.load,
-                                                 .folder = system_->guard().directory() + "/snapshot-0",
-                                                 .deadline_ms = kLoadMsMax},
-                                                {});
-    if (!load.ok()) return load.status();
-    if (!load->succeeded) return absl::InvalidArgumentError("--load: " + load->ending);
-    load_ms_ = load->took_ms;
-  }
   if (!commands_.recipe) return "";
   if (absl::Status copied = CopyRecipe(*commands_.recipe, recipe_); !copied.ok()) return copied;
   if (mkdir(state_.c_str(), 0) != 0 || chmod(state_.c_str(), 0777) != 0) return process::ErrnoStatus(state_);

@@ -21,9 +21,14 @@ class ProcedureCommands {
   // `disk` is the folder of the RepositoryDisk. `choices` are those of the plan, as "NAME=value".
   ProcedureCommands(LiveSystem* system, BackupCommands commands, std::string disk, std::vector<std::string> choices);
 
-  // Runs --load, and the recipe's `setup`. Returns what the recipe says of its tool's version, if anything.
-  // InvalidArgument: one of them has failed.
-  absl::StatusOr<std::string> Prepare();
+  // Runs --load. InvalidArgument: it has failed.
+  absl::Status Load();
+  // The limits of the commands grow with the time that the user's own data takes to load.
+  uint64_t load_ms() const { return load_ms_; }
+  void set_load_ms(uint64_t load_ms) { load_ms_ = load_ms; }
+  // Runs the recipe's `setup`. Returns what the recipe says of its tool's version, if anything. InvalidArgument: it has
+  // failed.
+  absl::StatusOr<std::string> SetUp();
 
   Task Backup(uint32_t number) const;
   Task Restore(const DrillSite::Target& target) const;

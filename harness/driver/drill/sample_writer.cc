@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "harness/driver/drill/sample_reader.h"
+
 namespace holdfast::driver {
 namespace {
 
@@ -11,16 +13,6 @@ constexpr std::chrono::milliseconds kWriterRest(40);
 constexpr uint32_t kCommitMsMax = 600'000;  // A backup may hold its locks until it ends.
 
 }  // namespace
-
-check::ObjectWrites WritesOf(const Objects& objects) {
-  check::ObjectWrites writes;
-  for (const Objects::Object& object : objects.objects()) {
-    const check::ObjectValue value{.text = object.value(), .is_position = object.is_position()};
-    writes.emplace_back(check::ObjectId{.kind = object.kind(), .parent = object.parent(), .name = object.name()},
-                        object.is_gone() ? std::nullopt : std::optional(value));
-  }
-  return writes;
-}
 
 bool SampleWriter::Commit(std::chrono::milliseconds patience) {
   if (!Drain(patience) || is_in_doubt()) return false;

@@ -19,8 +19,6 @@
 
 namespace holdfast::driver {
 
-check::ObjectWrites WritesOf(const Objects& objects);
-
 class SampleWriter {
  public:
   // Transactions get the numbers after `*last_number`, which outlives the object.

@@ -13,6 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "harness/driver/host/programs.h"
+#include "harness/driver/host/server_files.h"
+#include "harness/process/errno_status.h"
 
 namespace holdfast::driver {
 namespace {
@@ -168,6 +170,11 @@ absl::Status LiveSystem::Open() {
     guard_->KeepDirectory();
     std::fprintf(stderr, "data: %s\n", guard_->directory().c_str());
   }
+  // The sandbox may hide the image.
+  const std::string image = guard_->directory() + "/image";
+  if (!options_.image.empty()) {
+    if (absl::Status copied = CopyImage(options_.image, image); !copied.ok()) return copied;
+  }
   if (options_.backup.is_sandboxed()) {
     absl::StatusOr<std::unique_ptr<Sandbox>> sandbox = Sandbox::Enter(guard_->directory(), *options_.backup.sandbox);
     if (!sandbox.ok()) return sandbox.status();
@@ -210,6 +217,9 @@ absl::Status LiveSystem::Open() {
                           guard_.get(), network_.get());
   if (!system_nodes.ok()) return system_nodes.status();
   nodes_ = *std::move(system_nodes);
+  if (!options_.image.empty() && std::rename(image.c_str(), nodes_->places()[0].dir().c_str()) != 0) {
+    return process::ErrnoStatus(image);
+  }
   const bool is_drill = options_.backup.covers != covers_missing;
   return is_drill || harmless_power_loss() == Description::PowerLoss::never ? absl::OkStatus() : MountDisks();
 }

@@ -57,6 +57,7 @@ class LiveSystem {
     int64_t patience_ms = kPatienceMs;
     std::optional<process::disk::Model> disk = {};  // nullopt: ext4 for servers, and both in turn for a repository
     std::string cache = {};                         // as in Node
+    std::string image = {};  // Not empty: the only node begins with these files, which WriteImage has made.
   };
   // Starts the driver and asks what it can do. No server runs yet. With a user's commands, this process moves into
   // their sandbox for good, and must have only one thread.

@@ -17,6 +17,10 @@ namespace holdfast::driver {
 // at `target` is removed. InvalidArgument: the folder is none of a node.
 absl::Status WriteImage(SystemNodes* nodes, const std::string& folder, const std::string& target);
 
+// Copies an image that lies in the work directory of one run into that of another. Links into the first of these
+// directories, as to a tablespace, then lead into the second.
+absl::Status CopyImage(const std::string& image, const std::string& target);
+
 // Kills all nodes, and exchanges the directory of each with the folder that has its path and the suffix. An empty
 // folder is made if there is none. REQUIRES: the nodes' disks are not mounted.
 absl::Status ExchangeFiles(SystemNodes* nodes, const std::string& suffix);

@@ -63,6 +63,16 @@ void BindForReading(const std::string& source, const std::string& target) {
   }
 }
 
+// Returns an open mount of the folder through which nothing can be changed, or -1.
+int OpenForReading(const std::string& folder) {
+  const int tree = open_tree(AT_FDCWD, folder.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+  mount_attr attributes{};
+  attributes.attr_set = MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV;
+  if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes) == 0) return tree;
+  close(tree);
+  return -1;
+}
+
 // Returns the mount points of the machine that hold its files. The disks of other runs may hang on purpose.
 std::set<std::string> MountPoints() {
   std::set<std::string> points;
@@ -111,6 +121,15 @@ class FileView {
       BindForReading(path, target);
       if (has_overlays()) uppers_[path] = "";
     }
+  }
+
+  std::vector<EnteredView::Layer> OpenLayers() const {
+    std::vector<EnteredView::Layer> layers = {{"/", "root"}, {"/run", "run"}, {"/dev/shm", "dev/shm"}};
+    for (const auto& [folder, upper] : uppers_) {
+      const int lower = upper.empty() ? -1 : OpenForReading(folder);
+      if (lower >= 0) layers.push_back({folder, upper, lower});
+    }
+    return layers;
   }
 
   bool has_overlays() const { return !uppers_.empty(); }
@@ -268,12 +287,14 @@ absl::StatusOr<EnteredView> EnterFileView(const ViewOptions& options) {
   for (const std::string& folder : options.written) status.Update(Bind(folder, "root" + folder));
   if (!status.ok()) return status;
   const int memory = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const std::vector<EnteredView::Layer> layers = view.OpenLayers();
   if (chdir("root") != 0 || syscall(SYS_pivot_root, ".", ".") != 0 || umount2(".", MNT_DETACH) != 0) {
     status = ErrnoStatus("changing the root");
   }
   if (status.ok()) status = OpenFolders(options.repositories, options.written);
   if (status.ok() && chdir(here.c_str()) != 0) status = ErrnoStatus(here);
-  if (status.ok()) return EnteredView{memory, view.UpperOf(here)};
+  if (status.ok()) return EnteredView{memory, view.UpperOf(here), layers};
+  for (const EnteredView::Layer& layer : layers) close(layer.lower);
   close(memory);
   return status;
 }

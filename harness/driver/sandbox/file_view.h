@@ -27,6 +27,13 @@ struct EnteredView {
   int memory = -1;  // The open root of the file system that has all changes. The caller closes it.
   // The changes of the working directory, as a path below `memory`. Empty if it has no overlay.
   std::string changes_here;
+  // A folder of the view whose changes are kept in memory.
+  struct Layer {
+    std::string folder;
+    std::string upper;  // its changes, as a path below `memory`
+    int lower = -1;     // the machine's folder, open for reading only; -1: there is none. The caller closes it.
+  };
+  std::vector<Layer> layers;
 };
 
 // Makes the view the root of this process, which keeps its working directory.

@@ -111,7 +111,10 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Enter(const std::string& work_
   return sandbox;
 }
 
-Sandbox::~Sandbox() { close(view_.memory); }
+Sandbox::~Sandbox() {
+  for (const EnteredView::Layer& layer : view_.layers) close(layer.lower);
+  close(view_.memory);
+}
 
 absl::Status Sandbox::Room() const {
   struct statfs room {};

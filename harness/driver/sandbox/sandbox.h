@@ -42,6 +42,7 @@ class Sandbox {
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
 
+  const EnteredView& view() const { return view_; }
   // Returns the value of NodeProcess::Options::processes for servers.
   int space_of_servers() const { return servers_->file(); }
   // ResourceExhausted: the memory for changed files is full.

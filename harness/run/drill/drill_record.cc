@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "harness/run/drill/masked_result.h"
 #include "harness/run/violation_record.h"
 
@@ -16,8 +17,18 @@ constexpr int kUnhurriedStepsMax = 8;
 }  // namespace
 
 DrillRecord::DrillRecord(const plan::Plan& plan, const RunnerOptions& options, DrillSite* site)
-    : plan_(plan), options_(options), site_(site), judge_(site->Kinds()) {
+    : plan_(plan),
+      options_(options),
+      site_(site),
+      judge_(site->Kinds(), site->UsersObjects(),
+             [this](const check::ObjectDifference& group) { return Contrast(group); }) {
   *tally() = EmptyDrillTally(*site);
+}
+
+std::vector<check::ObjectDifference> DrillRecord::Contrast(const check::ObjectDifference& group) {
+  const absl::StatusOr<std::vector<check::ObjectDifference>> members = site_->Contrast(group);
+  contrast_status_.Update(members.status());
+  return members.value_or(std::vector<check::ObjectDifference>());
 }
 
 absl::StatusOr<DrillRecord::Done> DrillRecord::Perform(uint32_t number, const plan::Step& step) {
@@ -134,12 +145,13 @@ void DrillRecord::Report(check::Violation violation, uint32_t step) {
   *result_.add_violations() = ToRecord(violation);
 }
 
-Result DrillRecord::Conclude(const absl::Status& status) {
+Result DrillRecord::Conclude(absl::Status status) {
+  status.Update(contrast_status_);
   counters()->set_plans(1);
   for (const std::string& remark : site_->Remarks()) Remark(remark);
-  for (const std::string& whole : judge_.WrittenByCommand()) {
-    Remark(absl::StrCat("what ", site_->Procedure().is_recipe ? "the recipe" : "--save", " itself writes to the ",
-                        whole, " was not compared"));
+  if (const std::set<std::string> written = judge_.WrittenByCommand(); !written.empty()) {
+    Remark(absl::StrCat("what ", site_->Procedure().is_recipe ? "the recipe" : "--save", " itself writes to ",
+                        SomeOf(written), " was not compared"));
   }
   if (options_.keep_timeline) result_.set_timeline(timeline_ + site_->Logs());
   result_.set_verdict(HasFailed() ? Result::FAIL : counters()->restores_chaos() == 0 ? Result::VACUOUS : Result::PASS);
@@ -153,6 +165,14 @@ Result DrillRecord::Conclude(const absl::Status& status) {
 
 bool IsPowerLoss(const plan::Drill& drill) {
   return drill.fault() == plan::Drill::POWER || drill.fault() == plan::Drill::POWER_AFTER;
+}
+
+std::string SomeOf(const std::set<std::string>& wholes) {
+  constexpr size_t kWholesShown = 5;
+  std::vector<std::string> shown(wholes.begin(), wholes.end());
+  shown.resize(std::min(shown.size(), kWholesShown));
+  return absl::StrCat("the ", absl::StrJoin(shown, ", the "),
+                      shown.size() < wholes.size() ? absl::StrCat(" and ", wholes.size() - shown.size(), " more") : "");
 }
 
 std::string WithoutNumbers(const std::string& text) {

@@ -4,6 +4,7 @@
 #define HARNESS_RUN_DRILL_DRILL_RECORD_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -57,15 +58,17 @@ class DrillRecord {
   bool HasFailed() const { return !result_.violations().empty(); }
 
   // The object is of no use afterwards.
-  Result Conclude(const absl::Status& status);
+  Result Conclude(absl::Status status);
 
  private:
+  std::vector<check::ObjectDifference> Contrast(const check::ObjectDifference& group);
   void CountBackup(const CommandRun& command, bool is_disturbed);
   void KeepCalls(uint32_t step, const std::vector<plan::Drill::Call>& calls);
 
   const plan::Plan& plan_;
   const RunnerOptions& options_;
   DrillSite* const site_;
+  absl::Status contrast_status_;  // Not ok: the site could not show the members of a group, so no verdict holds.
   check::DrillJudge judge_;
   Result result_;
   std::string timeline_;
@@ -73,6 +76,9 @@ class DrillRecord {
 };
 
 bool IsPowerLoss(const plan::Drill& drill);
+
+// Returns "the table a, the table b and 3 more" for such objects.
+std::string SomeOf(const std::set<std::string>& wholes);
 
 // Returns the text with # for each number, so that the same complaint of several runs gives one note.
 std::string WithoutNumbers(const std::string& text);

@@ -227,11 +227,39 @@ TEST_F(DrillTest, ARestoreThatBringsItsOwnRolesGetsABareServer) {
 
 TEST_F(DrillTest, ARestoreThatSucceedsOnlyAtItsSecondRunIsNotExcused) {
   site_.after_restore = [](uint32_t, DrillSite::Server server, DrillSite::Restored* restored) {
-    if (server == DrillSite::Server::kAsItIs) return;
+    if (server == DrillSite::Server::kFilled) return;
     restored->command.succeeded = false;
     restored->state->erase(RowOfTable("a", "still"));
   };
   EXPECT_THAT(Finding(), HasSubstr("restore.command-fails"));
+}
+
+TEST_F(DrillTest, ARestoreThatFailsOnlyInItsFirstRunsIsNotExcused) {
+  for (const bool has_all : {true, false}) {
+    for (int failures = 1; failures <= 4; ++failures) {
+      site_ = ModelSite();
+      site_.after_restore = [has_all, left = failures](uint32_t, DrillSite::Server,
+                                                       DrillSite::Restored* restored) mutable {
+        if (--left < 0) return;
+        restored->command.succeeded = false;
+        if (!has_all) restored->state->clear();
+      };
+      EXPECT_THAT(Finding(), HasSubstr("restore.command-fails")) << failures;
+    }
+  }
+}
+
+TEST_F(DrillTest, WhatARestoreAddsIsNamed) {
+  ChangeRestored([](DatabaseState* state) { (*state)[{"table", "", "marker"}] = {}; });
+  const Result result = Run();
+  EXPECT_EQ(result.verdict(), Result::PASS);
+  EXPECT_THAT(RemarksOf(result), Contains(HasSubstr("adds what the original never had: the table marker")));
+}
+
+TEST_F(DrillTest, AGroupThatCanNotBeLookedIntoGivesNoVerdict) {
+  ChangeRestored(
+      [](DatabaseState* state) { (*state)[RowOfTable("a", "")] = {.text = "", .is_group = true, .fingerprint = "f"}; });
+  EXPECT_EQ(Finding(), "BROKEN");
 }
 
 TEST_F(DrillTest, NoSingleFailureOfARestoreIsForgottenUnlessAFaultHasStruck) {

@@ -66,15 +66,16 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::TryOtherServer(const Order& 
   using Server = DrillSite::Server;
   const bool has_all = failed.has_all();
   if (!has_all && (server_ == Server::kBare || has_plain_restore_)) return failed;
-  // The guess is not the reason if a second run on the same kind of server is enough.
-  if (!has_all || !needs_objects_) {
-    absl::StatusOr<Attempt> again = Try(order, server_, {});
-    if (!again.ok()) return again;
-    if (again->restored.command.succeeded) return failed;
-  }
-  absl::StatusOr<Attempt> other = Try(order, has_all ? Server::kAsItIs : Server::kBare, {});
+  absl::StatusOr<Attempt> other = Try(order, has_all ? Server::kFilled : Server::kBare, {});
   if (!other.ok()) return other;
   if (!other->is_right()) return failed;
+  // The guess is not the reason if the first kind of server works now too. In a folder that is really written, for
+  // example, each attempt finds the files of those before it.
+  if (!has_all || !needs_objects_) {
+    absl::StatusOr<Attempt> last = Try(order, server_, {});
+    if (!last.ok()) return last;
+    if (last->restored.command.succeeded) return failed;
+  }
   if (has_all) {
     needs_objects_ = true;
     record_->Remark(
@@ -91,6 +92,7 @@ void RestoreCheck::Count(const Order& order, const Attempt& attempt, const std::
   const CommandRun& command = attempt.restored.command;
   record_->counters()->set_restores_chaos(record_->counters()->restores_chaos() + 1);
   if (command.succeeded) CountTime(command.took_ms, record_->tally()->mutable_restores());
+  if (attempt.is_right()) RemarkOn(attempt.comparison);
   std::vector<Situation> disturbances = order.disturbances;
   if (!command.struck.empty()) disturbances.push_back(SituationOfRestore(order.step.drill().restore_fault()));
   if (!attempt.is_right() && !disturbances.empty()) return record_->CountRestore(disturbances.back(), false);
@@ -100,6 +102,15 @@ void RestoreCheck::Count(const Order& order, const Attempt& attempt, const std::
   std::set<Situation> situations(disturbances.begin(), disturbances.end());
   situations.insert(circumstances.begin(), circumstances.end());
   for (const Situation situation : situations) record_->CountRestore(situation, attempt.is_right());
+}
+
+void RestoreCheck::RemarkOn(const check::DrillJudge::Comparison& comparison) {
+  for (const std::string& defect : comparison.defects) {
+    record_->Remark("warning: a known defect spoils values of the sample, and would spoil such values of yours: " +
+                    defect);
+  }
+  if (comparison.added.empty()) return;
+  record_->Remark("the restore adds what the original never had: " + SomeOf(comparison.added));
 }
 
 check::Violation Explained(std::string_view code, check::Facts facts, const check::Violation& inner) {

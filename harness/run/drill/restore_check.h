@@ -45,6 +45,7 @@ class RestoreCheck {
  private:
   absl::StatusOr<Attempt> Try(const Order& order, DrillSite::Server server, const plan::Step& step);
   absl::StatusOr<Attempt> TryOtherServer(const Order& order, Attempt failed);
+  void RemarkOn(const check::DrillJudge::Comparison& comparison);
 
   DrillRecord* const record_;
   DrillSite::Server server_ = DrillSite::Server::kProvided;

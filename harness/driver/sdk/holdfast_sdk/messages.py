@@ -92,6 +92,25 @@ class Content:
 
 
 @dataclass
+class Contrast:
+    expected: str = ""
+    seen: str = ""
+
+
+@dataclass
+class Contrasted:
+    @dataclass
+    class Member:
+        expected: Objects.Object | None = None
+        seen: Objects.Object | None = None
+        defect: str = ""
+        more: int = 0
+
+    members: list[Contrasted.Member] = field(default_factory=list)
+    expected: int = 0
+
+
+@dataclass
 class Count:
     session: int = 0
     key: str = ""
@@ -171,6 +190,12 @@ class Description:
         why_not: str = ""
 
     @dataclass
+    class Hazard:
+        name: str = ""
+        complaint: str = ""
+        warning: str = ""
+
+    @dataclass
     class Tool:
         name: str = ""
         version: str = ""
@@ -236,6 +261,8 @@ class Description:
     sample: list[Description.ObjectKind] = field(default_factory=list)
     usual_ports: dict[str, int] = field(default_factory=dict)
     timelines: bool = False
+    hazards: list[Description.Hazard] = field(default_factory=list)
+    movable_files: bool = False
     tools: list[Description.Tool] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     variants: list[Description.Variant] = field(default_factory=list)
@@ -370,8 +397,12 @@ class Objects:
         value: str = ""
         is_position: bool = False
         is_gone: bool = False
+        fingerprint: str = ""
+        descends: bool = False
+        is_group: bool = False
 
     objects: list[Objects.Object] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
 
 
 @dataclass
@@ -397,7 +428,7 @@ class Place:
 
 @dataclass
 class Populate:
-    pass
+    without: list[str] = field(default_factory=list)
 
 
 @dataclass
@@ -458,6 +489,7 @@ class Request:
     commit: Commit | None = None
     survey: Survey | None = None
     provide: Provide | None = None
+    contrast: Contrast | None = None
     archive: Archive | None = None
     promote: Promote | None = None
     leader: Leader | None = None
@@ -718,6 +750,9 @@ class Calls:
         raise UnknownCall
 
     def provide(self, call: Provide, deadline: float) -> None:
+        raise UnknownCall
+
+    def contrast(self, call: Contrast, deadline: float) -> Contrasted:
         raise UnknownCall
 
     def archive(self, call: Archive, deadline: float) -> None:

@@ -19,7 +19,11 @@ def required(sample: Sample | None) -> Sample:
     return sample
 
 
+def kinds_within(kinds: Iterable[Description.ObjectKind], covers: str) -> set[str]:
+    return {kind.name for kind in kinds if _SCOPES.index(kind.covers) <= _SCOPES.index(covers)}
+
+
 def covered(objects: Iterable[Objects.Object], kinds: Iterable[Description.ObjectKind], covers: str) -> Objects:
     """Returns the answer to `survey`: those of the objects whose kinds lie within the scope."""
-    names = {kind.name for kind in kinds if _SCOPES.index(kind.covers) <= _SCOPES.index(covers)}
+    names = kinds_within(kinds, covers)
     return Objects([one for one in objects if one.kind in names])
