@@ -210,7 +210,7 @@ WRONG: list[Case] = [
          sh("pg_dump postgres | uniq" + TO_GZIP), sh(PG_LOAD),
          mistake="The dump is tidied with uniq, which also removes repeated rows and repeated lines of functions.",
          source=GITHUB + "supabase/cli/issues/2632",
-         finding=Finding("restore.rows-differ", "public.padding has other values")),
+         finding=Finding("restore.rows-missing", "public.padding")),
     Case("postgres-appended-sql-hides-failure", "postgres",
          sh("{ pg_dump postgres; echo 'ANALYZE;'; }" + TO_GZIP, options="-uo pipefail"), sh(PG_LOAD),
          mistake="A command that appends SQL to the dump hides the exit status of pg_dump, in spite of pipefail.",

@@ -18,6 +18,7 @@ from pathlib import Path
 
 from holdfast_sdk import Driver, Refused
 from holdfast_sdk import messages as pb
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.record import Notes, notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
@@ -107,7 +108,7 @@ class PostgresDriver(Driver):
             native=True, content=True, procedures=PROCEDURES, isolation=isolation_promises(),
             exceptions=exceptions() if HAS_CLIENT else [], tuning=offered(TUNING), variants=variants(),
             families=families(), limits=limits(), records=True,
-            sample=KINDS if HAS_CLIENT else [], usual_ports={"sql": 5432}, timelines=True,
+            sample=KINDS if HAS_CLIENT else [], usual_ports={"sql": 5432}, timelines=True, movable_files=True,
             power_loss=[pb.Description.PowerLoss("always", {"fsync": "on"}, MANUAL + "wal-reliability.html")],
             files=[pb.Description.Files("log", "*pg_wal/*"), pb.Description.Files("data", "*base/*"),
                    pb.Description.Files("manifest", "*global/pg_control")])
@@ -120,7 +121,7 @@ class PostgresDriver(Driver):
         self.cluster = Cluster(Servers(call, self.archive_name))
         self.clients = Clients(self.cluster)
         if self.sample is None and self.cluster.servers.covers != "covers_missing":
-            self.sample = Sample(self.cluster.servers.covers)
+            self.sample = Sample(self.cluster.servers.covers, Groups(os.path.dirname(call.cluster[0].dir)))
         return self.cluster.servers.node_command(call.n)
 
     def setup(self, call: pb.Setup, deadline: float) -> None:
@@ -255,6 +256,9 @@ class PostgresDriver(Driver):
 
     def survey(self, call: pb.Survey, deadline: float) -> pb.Objects:
         return required(self.sample).survey(self.cluster, deadline)
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.sample).contrast(call)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
         required(self.sample).provide(self.cluster, call.nothing, deadline)

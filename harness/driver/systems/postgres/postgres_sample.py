@@ -1,23 +1,25 @@
 """The sample database on which a user's backup commands are tested: what it holds, and how it changes.
 
 The schema `public` has only tables with plain names that depend on nothing else, so that a script which handles no
-more than those gets as far as a restore. Nothing here is documented to break a kind of backup, or meets a known defect
-of PostgreSQL's tools.
+more than those gets as far as a restore.
 """
 from __future__ import annotations
 
 import contextlib
 import random
+import re
 import tempfile
 
 import psycopg2
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
+from holdfast_sdk.groups import Groups
 from postgres_clients import EXTENSIONS, TABLES
 from postgres_cluster import Cluster, query
+from postgres_rows import line_of, texts_of
 from postgres_servers import make_server_directory, run
-from postgres_survey import SETTINGS, Survey
+from postgres_survey import LOCAL_SETTINGS, Survey
 
 SCHEMA = f"""{EXTENSIONS}; {TABLES};
 CREATE ROLE shop_owner; CREATE ROLE shop_app LOGIN PASSWORD 'sample'; CREATE ROLE "Shop Readers";
@@ -85,6 +87,9 @@ TRANSACTION = [
     ("public.lists", "UPDATE {table} SET numbers = '{n}' WHERE key = 'l' || {n} % 4"),
     ('"Back Office"."Audit Log"', """UPDATE {table} SET "What Happened" = 'order {n}' WHERE id = 1 + {n} % 10"""),
 ]
+KEYS = {table: "key" if table in ("public.kv", "public.lists") else "id" for table, _ in TRANSACTION}
+# The lines of a dump that are about the database as a whole, and no part of what is in it.
+ABOUT_DATABASE = re.compile(r"^(?:ALTER DATABASE|ALTER ROLE .* IN DATABASE|(?:GRANT|REVOKE) .* ON DATABASE) postgres .*;$", re.MULTILINE)
 
 # Native commands come between two backups. Statements that are separated by ";;" are sent one by one.
 GRAMMAR = Grammar({"t": ["public.sample_added_<3>", '"Back Office"."Added <2>"'], "invoices": ['"Back Office".invoices']})
@@ -111,9 +116,10 @@ OF_ONE_NODE = ["ALTER SYSTEM SET wal_keep_size = '<0|0|1GB>';; SELECT pg_reload_
 class Sample:
     """It outlives the servers, since a new one is given what the original had."""
 
-    def __init__(self, covers: str) -> None:
+    def __init__(self, covers: str, groups: Groups) -> None:
         self._covers = covers
-        self._survey = Survey(covers)
+        self._survey = Survey(covers, groups, KEYS)
+        self.contrast = self._survey.rows.contrast
         self._provided: str | None = None  # statements
 
     def populate(self, cluster: Cluster) -> None:
@@ -133,23 +139,26 @@ class Sample:
                 query(connection, 'ALTER TABLE "Back Office".invoices SET TABLESPACE fast')
 
     def commit(self, cluster: Cluster, number: int) -> pb.Objects:
-        parts = [self._survey.returning(table, statement.format(table=table + " AS t", n=number))
+        layouts = self._survey.rows.layouts
+        parts = [f"{statement.format(table=table + ' AS t', n=number)} RETURNING {texts_of(layouts[table].columns)}"
                  for table, statement in TRANSACTION]
         steps = ", ".join(f"s{i} AS ({part})" for i, part in enumerate(parts))
         results = " UNION ALL ".join(f"SELECT {i}, * FROM s{i}" for i in range(len(parts)))
         with cluster.session() as connection:
             try:
-                rows = query(connection, f"{SETTINGS}; WITH {steps} {results}")
+                rows = query(connection, f"{LOCAL_SETTINGS}; WITH {steps} {results}")
             except psycopg2.Error as error:
                 # After any other error the server has rolled the statement back.
                 is_lost = connection.closed or not error.pgcode or error.pgcode.startswith(("57P", "08"))
                 raise (Uncertain if is_lost else Refused)(str(error)) from error
         objects = []
-        for step, key, text in rows:
+        for step, texts in rows:
             table, statement = TRANSACTION[step]
-            objects.append(pb.Objects.Object("row", key, f"table {table}", text, is_gone=statement.startswith("DELETE")))
+            row = layouts[table].member(line_of(texts))
+            row.is_gone = statement.startswith("DELETE")
+            objects.append(row)
             if statement.startswith("INSERT") and self._covers != "rows":
-                objects.append(pb.Objects.Object("sequence", f"{table}_id_seq", "", key.removeprefix("id="), True))
+                objects.append(pb.Objects.Object("sequence", f"{table}_id_seq", "", row.name.removeprefix("id="), True))
         return pb.Objects(objects)
 
     def change(self, cluster: Cluster, seed: int) -> str:
@@ -167,26 +176,24 @@ class Sample:
     def survey(self, cluster: Cluster, deadline: float) -> pb.Objects:
         if self._provided is None:
             self._provided = self._outside_scope(cluster, deadline)
-        return self._survey.read(cluster)
+        return self._survey.read(lambda database: cluster.open(cluster.primary, database))
 
     def provide(self, cluster: Cluster, nothing: bool, deadline: float) -> None:
         self._make_mount_point(cluster)
-        if self._provided and not nothing and self._covers == "rows":
+        if self._provided and not nothing:
             with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
                 print(self._provided, file=file, flush=True)
                 run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-d", cluster.servers.url(), "-f", file.name], deadline)
-        elif self._provided and not nothing:
-            with cluster.session() as connection:
-                query(connection, self._provided)
         cluster.close_idle()
 
     def _outside_scope(self, cluster: Cluster, deadline: float) -> str:
         if self._covers == "server":
             return ""
-        with cluster.session() as connection:
-            roles = query(connection, "SELECT format('CREATE ROLE %I;', rolname) FROM pg_roles WHERE oid >= 16384")
-        schema = run(["pg_dump", "-s", "-d", cluster.servers.url()], deadline) if self._covers == "rows" else ""
-        return "\n".join([*(statement for (statement,) in roles), schema])
+        url = cluster.servers.url()
+        roles = run(["pg_dumpall", "--roles-only", "-E", "UTF8", "-d", url], deadline).replace("\nCREATE ROLE postgres;", "", 1)
+        database = run(["pg_dump", "--schema-only", "--create", "--exclude-schema=*", "-E", "UTF8", "-d", url], deadline)
+        schema = run(["pg_dump", "--schema-only", "-E", "UTF8", "-d", url], deadline) if self._covers == "rows" else ""
+        return "\n".join([roles, schema, *ABOUT_DATABASE.findall(database)])
 
     def _make_mount_point(self, cluster: Cluster) -> str:
         """Returns the folder for the tablespace, if there is one. Several nodes on one machine would share it."""
