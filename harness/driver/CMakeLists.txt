@@ -19,7 +19,7 @@ holdfast_library(holdfast_driver_serve SRCS sdk/serve.cc DEPS holdfast_driver_pr
 holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
        host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/command_output.cc
-       sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_secrets.cc sandbox/user_command.cc
+       sandbox/file_checkpoint.cc sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_secrets.cc sandbox/user_command.cc
   DEPS holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
@@ -35,8 +35,8 @@ holdfast_library(holdfast_driver_cluster
 
 # What a user's backup commands are tested on.
 holdfast_library(holdfast_driver_drill
-  SRCS drill/ambush.cc drill/driver_drill_site.cc drill/loaded_action.cc drill/preflight.cc drill/procedure_commands.cc
-       drill/repository_disk.cc drill/sample_writer.cc drill/shared_folders.cc
+  SRCS drill/ambush.cc drill/child_work.cc drill/driver_drill_site.cc drill/loaded_action.cc drill/preflight.cc drill/procedure_commands.cc
+       drill/repository_disk.cc drill/sample_reader.cc drill/sample_writer.cc drill/shared_folders.cc
   DEPS holdfast_driver holdfast_drill_judge holdfast_plan absl::time
   COLD)
 
@@ -114,6 +114,7 @@ add_dependencies(holdfast_driver_test holdfast-guard holdfast-disk holdfast-driv
 
 set(here ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR})
 holdfast_command_test(driver_sdk LABELS unit short COMMAND ${here}/sdk/sdk_test.py)
+holdfast_command_test(driver_sdk_groups LABELS unit short COMMAND ${here}/sdk/groups_test.py)
 holdfast_command_test(driver_sdk_messages LABELS unit short COMMAND ${here}/sdk/write_messages.py --check)
 set(drivers_test ${here}/drivers_test.py $<TARGET_FILE:holdfast>)
 holdfast_command_test(drivers LABELS scenario server COMMAND ${drivers_test} Modules ChangesThatCancelOut.test_example)
@@ -125,6 +126,12 @@ holdfast_command_test(scripts_of_redis LABELS scenario server redis COMMAND ${sc
 holdfast_command_test(scripts_of_postgres LABELS scenario server postgres COMMAND ${scripts_test} Postgres)
 holdfast_command_test(scripts_of_postgres_in_one_command LABELS nightly postgres COMMAND ${scripts_test} PostgresInOneCommand)
 holdfast_command_test(scripts_of_mariadb LABELS nightly mariadb TIMEOUT 3600 COMMAND ${scripts_test} Mariadb)
+foreach(system mariadb postgres sqlite)
+  set(omissions_test ${here}/systems/${system}/${system}_omissions_test.py)
+  holdfast_command_test(reader_of_${system} LABELS server ${system} COMMAND ${omissions_test} ReaderTest)
+  holdfast_command_test(omissions_of_${system} LABELS nightly ${system} TIMEOUT 3600 COMMAND ${omissions_test} EveryOmissionTest)
+endforeach()
+holdfast_command_test(reader_of_redis LABELS server redis COMMAND ${here}/systems/valkey/valkey_survey_test.py)
 foreach(labels mariadb mongodb "postgres;postgres-18" valkey)
   list(GET labels 0 system)
   holdfast_command_test(defects_needs_${system} LABELS unit ${labels} COMMAND ${scripts_test} Needs.test_${system})

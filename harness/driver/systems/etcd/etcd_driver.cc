@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/systems/etcd/etcd_commands.h"
-#include "harness/driver/systems/etcd/etcd_sample.h"
 #include "harness/driver/systems/etcd/etcd_snapshot_file.h"
 
 namespace holdfast::driver::etcd {
@@ -163,7 +162,7 @@ void EtcdDriver::AskSample(const Request& request, const Context& context, Answe
   if (request.has_populate()) call.Populate();
   if (request.has_commit()) call.Commit(request.commit().number());
   if (request.has_native()) call.Change(request.native().seed());
-  if (request.has_survey()) call.Survey();
+  if (request.has_survey()) call.Survey(&lease_terms_);
 }
 
 EtcdDriver::Places EtcdDriver::places() const {

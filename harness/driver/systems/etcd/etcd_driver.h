@@ -12,6 +12,7 @@
 
 #include "harness/driver/sdk/serve.h"
 #include "harness/driver/systems/etcd/etcd_connection.h"
+#include "harness/driver/systems/etcd/etcd_sample.h"
 #include "harness/driver/systems/etcd/etcd_watch.h"
 
 namespace holdfast::driver::etcd {
@@ -54,6 +55,7 @@ class EtcdDriver final : public Driver {
   // Where a member serves clients; empty: there is no such node.
   std::string AddressOf(uint32_t node) const;
 
+  mutable LeaseTerms lease_terms_;
   mutable std::mutex mutex_;
   Places places_;  // as `node` or `restore` named them last
   Covers covers_ = covers_missing;

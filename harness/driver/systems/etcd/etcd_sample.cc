@@ -1,5 +1,6 @@
 #include "harness/driver/systems/etcd/etcd_sample.h"
 
+#include <chrono>
 #include <functional>
 #include <string_view>
 
@@ -14,6 +15,10 @@ namespace holdfast::driver::etcd {
 namespace {
 
 constexpr int64_t kDayS = 86'400;
+// A lease of at most so long may end during a plan.
+constexpr int64_t kShortLeaseS = 600;
+// The server tells the rest of a lease in whole seconds.
+constexpr int64_t kRoundingS = 2;
 constexpr int64_t kSampleLease = 4711;
 constexpr uint32_t kOrdersKept = 10;
 constexpr int64_t kKeysPerPage = 500;
@@ -46,6 +51,13 @@ etcdserverpb::PutRequest* AddPut(const std::string& key, const std::string& valu
 
 }  // namespace
 
+int64_t LeaseTerms::Original(const std::string& key, int64_t granted_s) {
+  const std::lock_guard lock(mutex_);
+  const int64_t first = first_.try_emplace(key, granted_s).first->second;
+  const int64_t age = std::chrono::duration_cast<std::chrono::seconds>(Driver::Clock::now() - began_).count();
+  return granted_s <= first && granted_s >= first - age - kRoundingS ? first : granted_s;
+}
+
 void DescribeSample(Description* description) {
   const auto add = [description](const char* name, const char* plural, Covers covers, const char* why_not) {
     Description::ObjectKind* const kind = description->add_sample();
@@ -59,6 +71,8 @@ void DescribeSample(Description* description) {
   add("user", "users and roles", server, "");
   add("role", "users and roles", server, "");
   add("revision", "revisions and old values", database, "a restore may begin a new history");
+  add("unused lease", "leases without keys, and their ids", database, "a restore may grant leases anew");
+  add("password", "passwords", server, "the server does not show them");
   (*description->mutable_usual_ports())["client"] = 2379;
   (*description->mutable_usual_ports())["peer"] = 2380;
 }
@@ -118,7 +132,7 @@ void SampleCall::Change(uint32_t seed) {
                   : absl::StrFormat("etcdctl put %s %d --lease=%x", key, seed, choice == 1 ? kSampleLease : 0));
 }
 
-void SampleCall::Survey() {
+void SampleCall::Survey(LeaseTerms* terms) {
   answer_->mutable_survey();
   etcdserverpb::RangeRequest request;
   request.set_key(std::string(1, '\0'));
@@ -132,7 +146,7 @@ void SampleCall::Survey() {
     SetOutcome(connection_.kv->Range(&call, request, &page), /*writes=*/true, answer_);
     if (answer_->outcome() != Answer::ok) return;
     for (const etcdserverpb::KeyValue& row : page.kvs()) {
-      if (!SurveyKey(row)) return;
+      if (!SurveyKey(row, terms)) return;
       request.set_key(row.key() + '\0');
     }
     has_more = page.more();
@@ -140,7 +154,7 @@ void SampleCall::Survey() {
   if (covers_ == server && SurveyAccounts("user")) SurveyAccounts("role");
 }
 
-bool SampleCall::SurveyKey(const etcdserverpb::KeyValue& row) {
+bool SampleCall::SurveyKey(const etcdserverpb::KeyValue& row, LeaseTerms* terms) {
   etcdserverpb::LeaseTimeToLiveResponse lease;
   if (row.lease() != 0) {
     grpc::ClientContext call;
@@ -149,12 +163,19 @@ bool SampleCall::SurveyKey(const etcdserverpb::KeyValue& row) {
     request.set_id(row.lease());
     SetOutcome(connection_.lease->LeaseTimeToLive(&call, request, &lease), /*writes=*/true, answer_);
     if (answer_->outcome() != Answer::ok) return false;
-    if (lease.grantedttl() <= kDayS) return true;
+    if (terms->Original(row.key(), lease.grantedttl()) <= kShortLeaseS) {
+      if (answer_->survey().notes().empty()) {
+        answer_->mutable_survey()->add_notes(
+            "Keys with a lease of at most ten minutes were not compared, as it may end during a plan.");
+      }
+      return true;
+    }
   }
   const std::string key = QuotedBytes(row.key());
   AddObject("key", key, ValueText(row.value()), answer_->mutable_survey());
   if (row.lease() == 0 || covers_ == rows) return true;
-  AddObject("lease", "", absl::StrCat("for ", (lease.grantedttl() - 1) / kDayS, " days"), answer_->mutable_survey())
+  AddObject("lease", "", absl::StrCat("for ", terms->Original(row.key(), lease.grantedttl()), " s"),
+            answer_->mutable_survey())
       ->set_parent("key " + key);
   return true;
 }

@@ -7,7 +7,9 @@ from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from rocksdb_client import Connection, word
 
-KINDS = [pb.Description.ObjectKind("family", "column families", "rows"), pb.Description.ObjectKind("row", "rows", "rows")]
+KINDS = [pb.Description.ObjectKind("family", "column families", "rows"), pb.Description.ObjectKind("row", "rows", "rows"),
+         pb.Description.ObjectKind("options", "options", "database", "the program that opens a database gives them"),
+         pb.Description.ObjectKind("version", "sequence numbers and old values", "database", "a compaction changes them")]
 FAMILIES = ["default", "orders", "balances", "Grüße"]
 POPULATE = [
     *(f"create {word(family)}" for family in FAMILIES[1:]), "create empty",

@@ -22,16 +22,18 @@ import sqlite_litestream
 from holdfast_sdk import Driver, Refused, Uncertain, require, tools
 from holdfast_sdk import messages as pb
 from holdfast_sdk.embedded import Machine
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import time_left
 from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
 from sqlite_backups import restore_runs, save_arguments
 from sqlite_litestream import Litestream
-from sqlite_sample import KINDS, Sample
+from sqlite_sample import INFINITY, Sample
 from sqlite_script import IDLE_S, Script
 from sqlite_settings import ALONE, FILE, HAS_LITESTREAM, OF_FILE, OPERATIONS, TABLES, TUNING, Settings
 from sqlite_shell import SHELL, Damaged, Database, without_place
+from sqlite_survey import KINDS
 
 DURABILITY = "https://sqlite.org/pragma.html#pragma_synchronous"
 STATEMENTS = {"flush": "PRAGMA wal_checkpoint(PASSIVE);", "compact": "VACUUM;"}
@@ -65,7 +67,8 @@ class SqliteDriver(Driver):
             operations=["get", "put", "delete", "range", "delete_range"], transactions=True, conditions=True,
             isolation=[pb.Description.Isolation(levels=["strict-serializable"])],
             snapshot=pb.Description.Snapshots(of="cluster"), restore_offline=True, tuning=offered(TUNING),
-            native=True, content=True, families=sqlite_commands.families(), records=True, sample=KINDS,
+            native=True, content=True, families=sqlite_commands.families(), records=True,
+            sample=KINDS, hazards=[INFINITY], movable_files=True,
             maintenance=list(STATEMENTS), procedures=["checkpoint", "vacuum", "reconnect", "idle", *OPERATIONS],
             limits=[pb.Description.Limit(name, sqlite_commands.WITH_LITESTREAM) for name in OPERATIONS],
             variants=list(map(pb.Description.Variant, variants)),
@@ -78,7 +81,7 @@ class SqliteDriver(Driver):
         require(HAS_LITESTREAM or not settings.replicates, "backup=litestream: there is no program litestream")
         self.database = database = Database(Machine(call.cluster[0]), settings)
         if self.sample is None and call.user_backup and call.user_backup.covers != "covers_missing":
-            self.sample = Sample(call.user_backup.covers)
+            self.sample = Sample(call.user_backup.covers, Groups(str(Path(database.machine.dir).parent)))
         if self.litestream:
             self.litestream.retire()
         if settings.replicates:
@@ -214,13 +217,16 @@ class SqliteDriver(Driver):
     # --- The sample database.
 
     def populate(self, call: pb.Populate, deadline: float) -> None:
-        required(self.sample).populate(self.database, deadline)
+        required(self.sample).populate(self.database, call.without, deadline)
 
     def commit(self, call: pb.Commit, deadline: float) -> pb.Objects:
         return required(self.sample).commit(self.database, call.number, deadline)
 
     def survey(self, call: pb.Survey, deadline: float) -> pb.Objects:
         return required(self.sample).survey(self.database, deadline)
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.sample).contrast(call)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
         required(self.sample).provide(self.database, call.nothing, deadline)

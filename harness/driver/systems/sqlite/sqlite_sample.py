@@ -1,28 +1,20 @@
-"""The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read.
-
-Nothing here is documented to break a kind of backup, so no text has a NUL character.
-"""
+"""The sample database on which a user's backup commands are tested: what it holds, and how it changes."""
 from __future__ import annotations
 
-import json
 import random
+from collections.abc import Collection
 
 from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
-from holdfast_sdk.content import brief
 from holdfast_sdk.grammar import Grammar
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.sample import covered
-from sqlite_content import SHOWN
-from sqlite_shell import Damaged, Database, Rejected, Shell
+from sqlite_shell import Damaged, Database, Rejected
+from sqlite_survey import KINDS, Survey
 
-Kind = pb.Description.ObjectKind
-Object = pb.Objects.Object
-KINDS = [
-    Kind("table", "tables", "rows"), Kind("row", "rows", "rows"), Kind("definition", "tables", "database"),
-    Kind("sequence", "sequences", "database"), Kind("index", "indexes", "database"), Kind("view", "views", "database"),
-    Kind("trigger", "triggers", "database"), Kind("pragma", "user_version and application_id", "database"),
-    Kind("statistics", "statistics of ANALYZE", "database", "they change no result, and ANALYZE makes them again")]
-ROWS_SHOWN = 5000
+INFINITY = pb.Description.Hazard(
+    "sqlite-dump-infinity", "no such column: Inf",
+    "The installed sqlite3 writes an infinite real as Inf, which it can't load again, so these commands fail on a database that has one.")
 LOCK_MS = 600_000
 SCHEMA = """
 CREATE TABLE accounts (id INTEGER PRIMARY KEY, owner TEXT NOT NULL COLLATE NOCASE, balance INTEGER CHECK (balance > -1e9)) STRICT;
@@ -43,7 +35,8 @@ INSERT INTO orders (id, account, amount, note) SELECT value, 1 + value % 20, val
   FROM generate_series(1, 300);
 DELETE FROM orders WHERE id > 290;
 INSERT INTO sample_values (value) VALUES (NULL), (''), (x''), (x'00ff0a'), ('it''s "Zürich" 東京 😀'), ('a' || char(10, 13, 9) || '\\n'),
-  (9223372036854775807), (-9223372036854775808), (0.1), (1.0), (1e300), ('007'), (printf('%.2000000c', 'v'));
+  (9223372036854775807), (-9223372036854775808), (0.1), (1.0), (1e300), ('007'), (printf('%.2000000c', 'v')),
+  ('before' || char(0) || 'after');
 INSERT INTO "Audit Log" (id) VALUES (0);
 INSERT INTO without_key VALUES (1, 'twice'), (1, 'twice'), (2, NULL);
 INSERT INTO documents VALUES ('first', 'a backup that was never restored'), ('second', 'is only a hope');
@@ -62,18 +55,17 @@ OF_ROWS = ["INSERT INTO orders (account, amount) VALUES (<1..20>, <100>.5)",
 OF_DATABASE = ["CREATE TABLE t<1..3> AS SELECT id, note FROM orders LIMIT <100>", "DROP TABLE t<1..3>", "PRAGMA user_version = <1000>",
                "ALTER TABLE without_key ADD COLUMN c<1..3> DEFAULT <100>", "CREATE INDEX i<1..3> ON orders (<amount|account>)",
                "DROP INDEX i<1..3>", "ALTER TABLE t<1..3> RENAME TO t<1..3>"]
-# Litestream makes tables for itself. Shadow tables are read through their virtual tables, and checked by integrity_check.
-OBJECTS = ("SELECT json_array(type, name, sql) FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*' AND name NOT GLOB '_litestream_*' "
-           "AND name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow');")
 
 
 class Sample:
-    def __init__(self, covers: str) -> None:
+    def __init__(self, covers: str, groups: Groups) -> None:
         self._covers = covers
-        self._schema: list[str] | None = None  # of the original, as it was read first
+        self._survey = Survey(groups, {table for table, _, _ in TRANSACTION})
+        self.contrast = groups.contrast
 
-    def populate(self, database: Database, deadline: float) -> None:
-        database.run(f"BEGIN;{SCHEMA}\nCOMMIT;", deadline)
+    def populate(self, database: Database, without: Collection[str], deadline: float) -> None:
+        infinite = "INSERT INTO sample_values (value) VALUES (9e999), (-9e999);" * (INFINITY.name not in without)
+        database.run(f"BEGIN;{SCHEMA}\n{infinite}\nCOMMIT;", deadline)
 
     def commit(self, database: Database, number: int, deadline: float) -> pb.Objects:
         objects = []
@@ -81,10 +73,10 @@ class Sample:
             shell.run(f".timeout {LOCK_MS}\nBEGIN IMMEDIATE;", deadline)  # A backup may hold its lock until it ends.
             for table, row, statement in TRANSACTION:
                 row = row.format(n=number)
-                before = _rows(shell, table, deadline, f"id = {row}") if statement.startswith("DELETE") else []
+                before = self._survey.rows(shell, table, deadline, f"id = {row}") if statement.startswith("DELETE") else []
                 shell.run(statement.format(n=number, id=row), deadline)
-                objects += [Object("row", one.name, one.parent, is_gone=True) for one in before]
-                objects += _rows(shell, table, deadline, f"id = {row}")
+                objects += [pb.Objects.Object("row", one.name, one.parent, is_gone=True) for one in before]
+                objects += self._survey.rows(shell, table, deadline, f"id = {row}")
             shell.run("COMMIT;", deadline)
         return pb.Objects(objects)
 
@@ -97,44 +89,12 @@ class Sample:
     def survey(self, database: Database, deadline: float) -> pb.Objects:
         try:
             with database.connection(deadline) as shell:
-                return covered(self._read(shell, deadline), KINDS, self._covers)
+                shell.run(f".timeout {LOCK_MS}", deadline)
+                return covered(self._survey.read(shell, deadline), KINDS, self._covers)
         except (Damaged, Rejected) as error:
             raise Refused(f"the database is damaged: {error}") from error
 
     def provide(self, database: Database, nothing: bool, deadline: float) -> None:
-        if self._covers == "rows" and self._schema and not nothing:
-            database.run("\n".join(sql + ";" for sql in self._schema), deadline)
+        if self._covers == "rows" and self._survey.first_schema and not nothing:
+            database.run("\n".join(sql + "\n;" for sql in self._survey.first_schema), deadline)
         database.close_idle()
-
-    def _read(self, shell: Shell, deadline: float) -> list[Object]:
-        if (complaints := shell.run("PRAGMA integrity_check(2);", deadline)) != ["ok"]:
-            raise Damaged(" ".join(complaints))
-        listed = [json.loads(line) for line in shell.run(OBJECTS, deadline)]
-        if self._schema is None:
-            self._schema = [sql for _, _, sql in listed]
-        objects = [Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in ("user_version", "application_id")]
-        for kind, name, sql in listed:
-            text = brief(" ".join(sql.split()).split(" ")).replace('","', " ")[2:-2]
-            if kind != "table":
-                objects.append(Object(kind, name, "", text))
-                continue
-            objects += [Object("table", name), Object("definition", "", f"table {name}", text), *_rows(shell, name, deadline)]
-        if shell.run("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence';", deadline):
-            positions = shell.run("SELECT json_array(name, max(seq)) FROM sqlite_sequence GROUP BY name;", deadline)
-            objects += [Object("sequence", name, "", str(last), is_position=True) for name, last in map(json.loads, positions)]
-        return objects
-
-
-def _rows(shell: Shell, table: str, deadline: float, where: str = "1") -> list[Object]:
-    """A row is named by its primary key. Rows without one are numbered in the order of their values."""
-    name = table.replace("'", "''")
-    columns = [json.loads(line) for line in
-               shell.run(f"SELECT json_array(printf('\"%w\"', name), pk) FROM pragma_table_xinfo('{name}') WHERE hidden != 1;", deadline)]
-    key = " || ', ' || ".join(SHOWN.replace("@", column) for column, is_key in columns if is_key) or "''"
-    values = ", ".join(SHOWN.replace("@", column) for column, _ in columns)
-    quoted = table.replace('"', '""')
-    lines = shell.run(f'SELECT json_array({key}, {values}) FROM "{quoted}" WHERE {where};', deadline)
-    rows = sorted([str(value) for value in json.loads(line)] for line in lines)
-    objects = [Object("row", row[0] or f"number {i + 1}", f"table {table}", ", ".join(row[1:])) for i, row in enumerate(rows[:ROWS_SHOWN])]
-    further = rows[ROWS_SHOWN:]
-    return objects + [Object("row", "and all further ones", f"table {table}", f"{len(further)}: {brief(further)}")] * bool(further)

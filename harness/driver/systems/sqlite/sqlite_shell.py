@@ -13,6 +13,7 @@ import signal
 import subprocess
 import time
 from collections.abc import Iterator
+from typing import BinaryIO
 
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk.embedded import Machine
@@ -49,8 +50,8 @@ class Shell:
     def is_alive(self) -> bool:
         return self._process.poll() is None
 
-    def run(self, text: str, deadline: float) -> list[str]:
-        """Returns the lines that the statements print."""
+    def run(self, text: str, deadline: float, file: BinaryIO | None = None) -> list[str]:
+        """Returns the lines that the statements print, or writes them to the file."""
         unsent, output, errors = memoryview(text.encode() + b"\n.print " + END), bytearray(), bytearray()
         while not output.endswith(END):
             readable, writable, _ = select.select([self._output, self._errors], [self._input] * bool(unsent), [], time_left(deadline))
@@ -63,6 +64,9 @@ class Shell:
                 output += (part := os.read(self._output, 1 << 20))
                 if not part:
                     raise self._ending(errors + self._read_errors())
+                if file:
+                    file.write(output[:-len(END)])
+                    del output[:-len(END)]
             errors += self._read_errors()
         if errors:
             message = without_place(errors.decode(errors="replace"))

@@ -1,38 +1,25 @@
-"""The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read.
-
-The one database is number 0. A time to live is compared in whole days, since a restore may count it anew. Keys that the
-original lets expire within a day are left out.
-"""
+"""The sample database on which a user's backup commands are tested: what it holds, and how it changes. The one database is number 0."""
 from __future__ import annotations
 
-import json
 import random
+import re
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
-from holdfast_sdk.content import brief
 from holdfast_sdk.grammar import Grammar
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import poll
-from holdfast_sdk.sample import covered
-from valkey_nodes import Command, Connection, ErrorReply, Nodes, as_map, encode, is_refusal
+from holdfast_sdk.sample import covered, kinds_within
+from valkey_nodes import Command, Connection, ErrorReply, Nodes, is_refusal
 from valkey_settings import USER
+from valkey_survey import KINDS, Survey, quoted, read_definitions, read_of, text_of
 
-Kind = pb.Description.ObjectKind
 Object = pb.Objects.Object
-KINDS = [
-    Kind("string", "strings", "rows"), Kind("hash", "hashes", "rows"), Kind("list", "lists", "rows"),
-    Kind("set", "sets", "rows"), Kind("zset", "sorted sets", "rows"), Kind("stream", "streams", "rows"),
-    Kind("time to live", "times to live", "database"), Kind("consumer group", "consumer groups", "database"),
-    Kind("library", "functions", "database"), Kind("key", "other databases", "server"),
-    Kind("user", "users and passwords", "server"),
-    Kind("other", "types of modules", "rows", "Holdfast does not read them"),
-]
-DAY_S = 86_400
-TTL_S = 30 * DAY_S + DAY_S // 2
-READS: dict[str, Command] = {"string": ["GET"], "hash": ["HGETALL"], "list": ["LRANGE", 0, -1], "set": ["SMEMBERS"],
-                             "zset": ["ZRANGE", 0, -1, "WITHSCORES"], "stream": ["XRANGE", "-", "+"]}
+TTL_S = 30 * 86_400
+OWN_KEYS = re.compile(r"\{(shop|n|[a-g]|item\d+)\}")
 BINARY = bytes(range(256)).decode(errors="surrogateescape")
 # Each key has a hash tag. Transactions use the keys with the tag `shop`.
 KEYS: list[Command] = [
@@ -43,7 +30,7 @@ KEYS: list[Command] = [
     ("RPUSH", "{e}queue", "b", "", "a", "a"), ("SADD", "{f}tags", "x", "", "1"),
     ("ZADD", "{f}scores", "inf", "top", "-inf", "bottom", 0.1 + 0.2, "sum", 1e-300, "tiny"),
     ("XADD", "{g}events", "1-1", "what", "opened"), ("XADD", "{g}events", "2-1", "what", "closed"),
-    ("XGROUP", "CREATE", "{g}events", "mailer", "1-1"),
+    ("XGROUP", "CREATE", "{g}events", "mailer", "1-1"), ("XREADGROUP", "GROUP", "mailer", "worker", "STREAMS", "{g}events", ">"),
     *(("SET", f"{{item{i}}}name", f"item {i}") for i in range(40)),
 ]
 LIBRARY = "#!lua name=shop\nredis.register_function('discount', function() return 10 end)"
@@ -60,39 +47,13 @@ def tag_of(command: Command) -> str:
     return next(str(word)[1:].partition("}")[0] for word in command if str(word).startswith("{"))
 
 
-def quoted(key: str) -> str:
-    return json.dumps(key.encode(errors="surrogateescape").decode(errors="backslashreplace"), ensure_ascii=False)
-
-
-def text_of(kind: str, held: Any) -> str:
-    if kind == "zset":  # The text of a score depends on the encoding.
-        return brief([[member, float(score) + 0.0] for member, score in zip(held[::2], held[1::2])])
-    if kind == "string" and held.startswith("HYLL"):  # Bytes 8 to 15 cache the last count.
-        raw = held.encode(errors="surrogateescape")
-        return brief((raw[:8] + raw[16:]).hex())
-    return brief(sorted(as_map(held).items()) if kind == "hash" else sorted(held) if kind == "set" else held)
-
-
-def read_of(kind: str, key: str) -> Command:
-    return (READS[kind][0], key, *READS[kind][1:])
-
-
-def ask_all(connection: Connection, commands: list[Command]) -> list[Any]:
-    replies = []
-    for begin in range(0, len(commands), 500):
-        part = commands[begin:begin + 500]
-        replies += connection.exchange(encode(part), len(part))
-    for reply in replies:
-        if isinstance(reply, ErrorReply):
-            raise Uncertain(str(reply))
-    return replies
-
-
 class Sample:
-    def __init__(self, covers: str) -> None:
+    def __init__(self, covers: str, groups: Groups) -> None:
         self._covers = covers
-        self._short_lived: set[tuple[int, str]] = set()
-        self.is_original = True
+        self._survey = Survey(groups, OWN_KEYS, kinds_within(KINDS, covers))
+        self.contrast = groups.contrast
+        self._users: dict[str, str] | None = None  # the rules of those that --load has made, by their names
+        self._is_original = True
 
     def populate(self, nodes: Nodes, deadline: float) -> None:
         for command in KEYS:
@@ -127,19 +88,34 @@ class Sample:
         return command
 
     def survey(self, nodes: Nodes, deadline: float) -> pb.Objects:
-        objects = []
+        objects = self._survey.read_keys(self._databases(nodes, deadline))
         for n in nodes.primaries():
             with nodes.connection(n, deadline) as connection:
-                info = connection.info()
-                others = [int(name[2:]) for name in info if name.startswith("db") and name[2:].isdigit()]
-                for database in {0, *others} if self._covers == "server" else {0}:
-                    objects += self._read_database(connection, database)
-                place = f" on node {n}" if len(nodes.primaries()) > 1 else ""
-                objects += self._read_definitions(connection, place)
-                if self.is_original:
+                objects += read_definitions(connection, f" on node {n}" if len(nodes.primaries()) > 1 else "")
+                if self._users is None:
+                    lines = (line.split(" ", 2) for line in connection.call("ACL", "LIST"))
+                    self._users = {name: rules for _, name, rules in lines if name not in ("default", USER)}
+                if self._is_original:
                     # Scripts wait until LASTSAVE changes, which it does not for a second save within the same second.
-                    poll(lambda: time.time() >= int(info["rdb_last_save_time"]) + 1, deadline)
+                    saved_at = int(connection.info()["rdb_last_save_time"])
+                    poll(lambda: time.time() >= saved_at + 1, deadline)
         return covered(objects, KINDS, self._covers)
+
+    def provide(self, nodes: Nodes, nothing: bool, deadline: float) -> None:
+        self._is_original = False
+        if nothing or self._covers == "server" or not self._users:
+            return
+        nodes.settings.provided_users = self._users
+        nodes.write_configs(nodes.settings.has_aof)
+        for n in nodes.places:
+            with nodes.connection(n, deadline) as connection:
+                connection.pipeline(*(("ACL", "SETUSER", name, *rules.split()) for name, rules in self._users.items()))
+
+    def _databases(self, nodes: Nodes, deadline: float) -> Iterator[tuple[Connection, int]]:
+        for n in nodes.primaries():
+            with nodes.connection(n, deadline) as connection:
+                others = [int(name[2:]) for name in connection.info() if name.startswith("db") and name[2:].isdigit()]
+                yield from ((connection, database) for database in (sorted({0, *others}) if self._covers == "server" else [0]))
 
     @staticmethod
     def _send(nodes: Nodes, commands: list[Command], deadline: float) -> Any:
@@ -147,31 +123,3 @@ class Sample:
         if isinstance(reply, ErrorReply):
             raise (Refused if is_refusal(reply) else Uncertain)(str(reply))
         return reply
-
-    def _read_database(self, connection: Connection, database: int) -> list[Object]:
-        names = connection.pipeline(("SELECT", database), ("KEYS", "*"))
-        kinds = ask_all(connection, [("TYPE", key) for key in names])
-        lives = ask_all(connection, [("TTL", key) for key in names])
-        if self.is_original:
-            self._short_lived |= {(database, key) for key, ttl in zip(names, lives) if ttl != -1 and ttl < DAY_S}
-        keys = [(key, kind, ttl) for key, kind, ttl in zip(names, kinds, lives)
-                if kind in READS and (database, key) not in self._short_lived]
-        objects = []
-        for (key, kind, ttl), held in zip(keys, ask_all(connection, [read_of(kind, key) for key, kind, _ in keys])):
-            whole = Object("key", f"{quoted(key)} in database {database}") if database else Object(kind, quoted(key))
-            whole.value = text_of(kind, held)
-            parent = f"{whole.kind} {whole.name}"
-            objects.append(whole)
-            if ttl != -1:
-                objects.append(Object("time to live", "", parent, f"{(ttl - 1) // DAY_S} days"))
-            for group in map(as_map, connection.call("XINFO", "GROUPS", key) if kind == "stream" else []):
-                objects.append(Object("consumer group", quoted(group["name"]), parent, "at " + group["last-delivered-id"]))
-        return objects
-
-    @staticmethod
-    def _read_definitions(connection: Connection, place: str) -> list[Object]:
-        libraries = map(as_map, connection.call("FUNCTION", "LIST", "WITHCODE"))
-        users = [line.split(" ", 2) for line in connection.call("ACL", "LIST")]
-        return [*(Object("library", one["library_name"] + place, "", brief(one["library_code"])) for one in libraries),
-                *(Object("user", name + place, "", brief(sorted(set(rules.split()) - {"sanitize-payload"})))
-                  for _, name, rules in users if name not in ("default", USER))]

@@ -124,6 +124,7 @@ class Settings(dict[str, str]):
         super().__init__({"field-expiry": "never", "migration": "MIGRATE"})
         self.update(chosen(installation.tuning(), drawn))
         self.installation, self.user_backup = installation, user_backup
+        self.provided_users: dict[str, str] = {}  # the rules of the original's further users, by their names
         self.has_acl_file = user_backup is not None and user_backup.covers == "server"
         if self.has_acl_file:
             self["databases"] = "many"
@@ -147,7 +148,7 @@ class Settings(dict[str, str]):
 
     def users(self) -> dict[str, str]:
         return {"user default": f"on >{PASSWORD} ~* &* +@all" if self["default-user"] == "on" else "off",
-                f"user {USER}": f"on >{PASSWORD} ~* &* +@all"}
+                f"user {USER}": f"on >{PASSWORD} ~* &* +@all", **{f"user {name}": rules for name, rules in self.provided_users.items()}}
 
     def fit_to_user(self, config: dict[str, object]) -> None:
         """Changes what of_server() has returned for a run with a user's backup commands."""

@@ -18,6 +18,7 @@ import valkey_backups
 from holdfast_sdk import Driver, Refused, Uncertain, require
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, brief, in_range, repeated
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import eventually
 from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
@@ -25,9 +26,10 @@ from holdfast_sdk.settings import offered
 from valkey_commands import SHARED_DATABASES, Draw, Space, as_typed, families
 from valkey_nodes import HAS_HIREDIS, Command, ErrorReply, Nodes, as_map, is_refusal, slot_of
 from valkey_operator import PROCEDURES, Operator, cluster_file, limits
-from valkey_sample import KINDS, Sample
+from valkey_sample import Sample
 from valkey_script import Script, as_line, client_of
 from valkey_settings import PASSWORD, SERVICE, Installation, Settings
+from valkey_survey import KINDS
 
 NOTED_TRANSACTIONS = 5  # They are all alike, as are the increments of a counter, so a few are enough for a script.
 COUNTER_TAGS = [f"c{i}" for i in range(6)]
@@ -126,7 +128,8 @@ class ValkeyDriver(Driver):
             files=[pb.Description.Files("log", "*.incr*"), pb.Description.Files("data", "*.rdb"),
                    pb.Description.Files("manifest", "*.manifest"), pb.Description.Files("tmp", "*temp-*")],
             families=families(flags, self.installation.since(redis=(8, 8))), limits=limits(), records=True,
-            tuning=offered(flags), variants=variants(flags), sample=KINDS, usual_ports={"client": 6379, "bus": 16379})
+            tuning=offered(flags), variants=variants(flags), sample=KINDS, movable_files=True,
+            usual_ports={"client": 6379, "bus": 16379})
         if not self.installation.version and name == "redis":
             description.missing_packages.append("redis-server")
         elif not self.installation.version:
@@ -148,7 +151,7 @@ class ValkeyDriver(Driver):
         n = call.n
         self.settings = Settings(self.installation, call.tuning, call.user_backup)
         if self.sample is None and call.user_backup and call.user_backup.covers != "covers_missing":
-            self.sample = Sample(call.user_backup.covers)
+            self.sample = Sample(call.user_backup.covers, Groups(str(Path(call.cluster[0].dir).parent)))
         if n == 1:
             print("settings:", *map("=".join, call.tuning.items()), file=sys.stderr)
         self.begin(call.cluster, call.restored)
@@ -326,7 +329,10 @@ class ValkeyDriver(Driver):
         return required(self.sample).survey(self.nodes, deadline)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
-        required(self.sample).is_original = False
+        required(self.sample).provide(self.nodes, call.nothing, deadline)
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.sample).contrast(call)
 
     # --- Backups.
     def snapshot(self, call: pb.Snapshot, deadline: float) -> pb.SnapshotTaken:

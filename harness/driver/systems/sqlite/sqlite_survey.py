@@ -1,0 +1,140 @@
+"""Reads everything that a file holds, for the comparison of an original with what a user's commands have restored."""
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from collections.abc import Callable, Collection, Iterator
+
+from holdfast_sdk import messages as pb
+from holdfast_sdk.groups import Groups, Rows, listed
+from sqlite_shell import Damaged, Rejected, Shell
+
+Kind = pb.Description.ObjectKind
+Object = pb.Objects.Object
+KINDS = [
+    Kind("table", "tables", "rows"), Kind("row", "rows", "rows"), Kind("definition", "tables", "database"),
+    Kind("sequence", "sequences", "database"), Kind("index", "indexes", "database"), Kind("view", "views", "database"),
+    Kind("trigger", "triggers", "database"), Kind("pragma", "user_version and application_id", "database"),
+    Kind("statistics", "statistics of ANALYZE", "database", "they change no result, and ANALYZE makes them again"),
+    Kind("rowid", "rowids that are no column", "rows", "VACUUM may change them"),
+    Kind("format", "page size, encoding, journal mode", "database", "they change no result")]
+# What a file has and is not compared, by the reason: columns of the schema table, fields of the header, and tables.
+EXCLUDED = {
+    "It says how or where the data is stored.":
+        "rootpage page_size page_count freelist_count schema_version encoding auto_vacuum journal_mode default_cache_size",
+    "It follows from the definition.": "tbl_name",
+    "ANALYZE makes it anew.": "sqlite_stat1 sqlite_stat2 sqlite_stat3 sqlite_stat4",
+    "Litestream makes it for itself.": "_litestream_seq _litestream_lock",
+}
+EXCLUDED_NAMES = frozenset(" ".join(EXCLUDED.values()).split())
+SCHEMA_COLUMNS = ("type", "name", "sql")
+HEADER_FIELDS = ("user_version", "application_id")
+# The pages of the index of a virtual table depend on the order in which it was built. What they hold is read through that table.
+INDEX_PAGES = ("_data", "_idx", "_segments", "_segdir", "_stat", "_node", "_parent", "_rowid")
+# An index without a text belongs to a constraint.
+OBJECTS = f"""SELECT json_array({', '.join(SCHEMA_COLUMNS)}, name IN (SELECT name FROM pragma_table_list WHERE type = 'shadow'))
+FROM sqlite_schema WHERE sql NOT NULL;"""
+# Of several rows for one table, SQLite takes the first.
+SEQUENCES = "SELECT json_array(name, seq) FROM sqlite_sequence WHERE rowid IN (SELECT min(rowid) FROM sqlite_sequence GROUP BY name);"
+# The value of the column @ in one line. It tells all types and all bits of a real apart, except the sign of zero.
+EXACT = ("CASE typeof(@) WHEN 'integer' THEN @ WHEN 'text' THEN json_quote(@ || '') "
+         "WHEN 'real' THEN quote(@ + 0.0) || ' ' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
+TOKEN = re.compile(r"""--[^\n]*|/\*.*?(?:\*/|\Z)|('(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*]|\w+|\S)""", re.DOTALL)
+NUL_DEFECT = "The program sqlite3 writes a text only up to its first NUL character, in .dump and in every other output."
+
+
+class TableRows(Rows):
+    def defect(self, expected: bytes, seen: bytes) -> str:
+        return NUL_DEFECT if re.sub(rb'(?<!\\)((?:\\\\)*)\\u0000[^\t]*', rb'\1"', expected) == seen else ""
+
+
+def _quoted(name: str, mark: str = '"') -> str:
+    return mark + name.replace(mark, mark * 2) + mark
+
+
+def _definition(kind: str, name: str, parent: str, sql: str) -> Object:
+    """Comments and the blanks between words do not count."""
+    words = [word for word in TOKEN.findall(sql) if word]
+    return Object(kind, name, parent, sql, fingerprint=hashlib.sha256(ascii(words).encode()).hexdigest()[:32])
+
+
+class Survey:
+    """It outlives the files. The tables of `listed_tables` are listed row by row, and each other one is a group."""
+
+    def __init__(self, groups: Groups, listed_tables: Collection[str]) -> None:
+        self._groups, self._listed_tables = groups, listed_tables
+        self.first_schema: list[str] | None = None
+
+    def read(self, shell: Shell, deadline: float) -> Iterator[Object]:
+        if (complaints := shell.run("PRAGMA integrity_check(2);", deadline)) != ["ok"]:
+            raise Damaged(" ".join(complaints))
+        schema = [entry for entry in map(json.loads, shell.run(OBJECTS, deadline)) if entry[1] not in EXCLUDED_NAMES]
+        if self.first_schema is None:
+            self.first_schema = [sql for _, name, sql, is_shadow in schema if name != "sqlite_sequence" and not is_shadow]
+        yield from (Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in HEADER_FIELDS)
+        for kind, name, sql, is_shadow in schema:
+            if name == "sqlite_sequence":
+                positions = shell.run(SEQUENCES, deadline)
+                yield from (Object("sequence", table, "", str(last), is_position=True) for table, last in map(json.loads, positions))
+            elif kind != "table":
+                yield _definition(kind, name, "", sql)
+            elif is_shadow:
+                yield _definition("definition", f"of {name}", f"table {name.rpartition('_')[0]}", sql)
+                if not name.endswith(INDEX_PAGES):
+                    yield from self._content(shell, name, sql, deadline)
+            else:
+                yield from (Object("table", name), _definition("definition", "", f"table {name}", sql))
+                yield from self._content(shell, name, sql, deadline)
+
+    def rows(self, shell: Shell, table: str, deadline: float, where: str = "1") -> list[Object]:
+        layout, select = self._select(shell, table, deadline)
+        return listed(layout, map(str.encode, shell.run(select(where), deadline)))
+
+    def _content(self, shell: Shell, table: str, sql: str, deadline: float) -> list[Object]:
+        if table in self._listed_tables:
+            return self.rows(shell, table, deadline)
+        words = [word.lower() for word in TOKEN.findall(sql) if word]
+        module = words[words.index("using") + 1].strip("\"'`[]") if words[1] == "virtual" else ""
+        is_text_search = module in ("fts3", "fts4", "fts5")
+        index = [Object("index", "", f"table {table}", self._index(shell, table, module, deadline))] if module else []
+        # A table that only indexes texts stored elsewhere has no rows to show.
+        if is_text_search and re.search(r"content = (''|\"\")", " ".join(words)):
+            return index
+        layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
+        return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]
+
+    @staticmethod
+    def _select(shell: Shell, table: str, deadline: float, with_rowid: bool = False) -> tuple[Rows, Callable[[str], str]]:
+        """Returns the layout of the table's lines, and what makes of a condition the text that prints them."""
+        info = shell.run(f"SELECT json_array(name, pk) FROM pragma_table_xinfo({_quoted(table, chr(39))}) WHERE hidden != 1;", deadline)
+        columns = [("rowid", 1)] * with_rowid + list(map(json.loads, info))
+        values = ", ".join(EXACT.replace("@", _quoted(name)) for name, _ in columns)
+        return (TableRows(table, [name for name, _ in columns], [name for name, is_key in columns if is_key]),
+                lambda where: f'.separator "\\t"\nSELECT {values} FROM {_quoted(table)} WHERE {where};\n.separator |')
+
+    @staticmethod
+    def _index(shell: Shell, table: str, module: str, deadline: float) -> str:
+        """Returns what the index of a virtual table holds, which is the same in whatever order it was built."""
+        name, shadow = _quoted(table), lambda suffix: _quoted(f"{table}_{suffix}")
+        check = f"INSERT INTO {name} ({name}) VALUES ('integrity-check');"
+        terms = "SELECT count(*) || ' places of words, hash ' || hex(substr(sha3_query('SELECT * FROM temp.terms'), 1, 8)) FROM temp.terms;"
+        steps = {
+            "fts5": [f"CREATE VIRTUAL TABLE temp.terms USING fts5vocab(main, {name}, instance);", terms, check,
+                     f"SELECT 'totals ' || quote(block) FROM {shadow('data')} WHERE id = 1;",
+                     # The number of a page begins with that of its segment. The check above misses a directory that is empty.
+                     f"SELECT 'a segment has no directory' FROM {shadow('data')} WHERE id >> 37 BETWEEN 1 AND 65535 "
+                     f"AND id >> 37 NOT IN (SELECT segid FROM {shadow('idx')} WHERE term = x'') LIMIT 1;"],
+            "fts4": [f"CREATE VIRTUAL TABLE temp.terms USING fts4aux(main, {name});", terms, check,
+                     *[f"SELECT 'totals ' || quote(value) FROM {shadow('stat')} WHERE id = 0;"] * (module == "fts4")],
+            "rtree": [f"SELECT rtreecheck({_quoted(table, chr(39))});"],
+        }.get({"fts3": "fts4", "rtree_i32": "rtree", "geopoly": "rtree"}.get(module, module), [])
+        lines = []
+        shell.run("BEGIN;", deadline)
+        for step in steps:
+            try:
+                lines += shell.run(step, deadline)
+            except (Damaged, Rejected) as error:  # The original may have an index that lags behind its texts.
+                lines.append(f"damaged: {error}")
+        shell.run("ROLLBACK;", deadline)
+        return "\n".join(lines)
