@@ -109,6 +109,8 @@ foreach(system postgres mongodb redis etcd)
 endforeach()
 holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
 holdfast_command_test(backups_harm LABELS scenario server sqlite COMMAND ${here}/backups/harm_test.py ${holdfast})
+holdfast_command_test(backups_comparison LABELS scenario server sqlite COMMAND ${here}/backups/comparison_test.py ${holdfast} Sqlite)
+holdfast_command_test(backups_comparison_postgres LABELS scenario server postgres COMMAND ${here}/backups/comparison_test.py ${holdfast} Postgres)
 holdfast_command_test(backups_stalls LABELS scenario server sqlite COMMAND ${here}/backups/stall_test.py ${holdfast} Stalls)
 holdfast_command_test(backups_stalls_long LABELS nightly sqlite postgres TIMEOUT 3600
   COMMAND ${here}/backups/stall_test.py ${holdfast} EveryPartAtEveryMoment)
