@@ -84,6 +84,7 @@ class MongoDriver(Driver):
             snapshot=pb.Description.Snapshots(of="node"), restore_offline=True, restore_ends_online=True,
             native=True, content=True, isolation=[pb.Description.Isolation(levels=["strong-snapshot-isolation"])],
             tuning=offered(self.tuning), sample=KINDS, usual_ports={"main": 27017}, families=families(), records=True,
+            movable_files=True,
             limits=[pb.Description.Limit(name, [pb.Description.Needs(3, {"resync": "on"} if name == "resync" else {})])
                     for name in ("step-down", "step-up", "sync-from", "resync")],
             variants=[*(pb.Description.Variant({"backup": kind}) for kind in other_backups),
@@ -99,7 +100,10 @@ class MongoDriver(Driver):
         if call.user_backup and call.user_backup.sandboxed and call.cluster[0].host != "127.0.0.1":
             words = [word + ",127.0.0.1" if word.startswith("--bind_ip=") else word for word in words]
         if self.sample is None and call.user_backup and call.user_backup.covers != "covers_missing":
-            self.sample = Sample(call.user_backup.covers)
+            self.sample = Sample(call.user_backup.covers, os.path.dirname(call.cluster[0].dir))
+            self.members.is_for_user = True
+        if self.sample:  # A document that expires during a plan would be taken for one that a command has lost.
+            words.append("--setParameter=ttlMonitorEnabled=false")
         words += [f"--{flag}={value}" for flag, value in self.settings.items() if flag not in (*self.tuning, ELECTION_TIMEOUT)]
         return pb.NodeCommand(prepare=[pb.Command(["mkdir", "-p", "data"])], command=pb.Command(words),
                               ready=pb.NodeCommand.Ready("tcp", "main"),
@@ -312,6 +316,9 @@ class MongoDriver(Driver):
 
     def survey(self, call: pb.Survey, deadline: float) -> pb.Objects:
         return required(self.sample).survey(self.members.client())
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.sample).groups.contrast(call)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
         if not call.nothing:

@@ -1,21 +1,21 @@
-"""The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read.
+"""The sample database on which a user's backup commands are tested: what it holds, and how it changes.
 
-The one database is `holdfast`. Transactions only insert and update, and there are no time series and no empty binary
-values: mongodump and mongorestore have known defects with the others, which would be taken for mistakes of the user.
+The one database is `holdfast`. Transactions only insert and update: the replay of an update and a delete of one document fails
+by chance (update-delete in docs/defects/mongodb.md), so that one trial of the user's commands could not tell it from their mistakes.
 """
 from __future__ import annotations
 
 import random
-import re
-import zlib
 from typing import Any
 
 import bson
 from bson import Binary, Code, DatetimeMS, Decimal128, Int64, MaxKey, ObjectId, Regex, Timestamp
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.sample import covered
-from mongodb_content import DECODED, definition
+from mongodb_content import DECODED
+from mongodb_reader import ACCOUNTS, Documents, Reader, collections_of, line_of
 from mongodb_set import NAME, RAW, Document, reason
 from pymongo import ReturnDocument
 from pymongo.errors import OperationFailure, PyMongoError
@@ -26,36 +26,31 @@ KINDS = [
     Kind("database", "other databases", "server"), Kind("collection", "collections", "rows"),
     Kind("document", "documents", "rows"), Kind("view", "views", "database"), Kind("index", "indexes", "database"),
     Kind("definition", "validators, collations, caps", "database"), Kind("user", "users and roles", "server"),
-    Kind("role", "users and roles", "server"), Kind("other", "time series", "rows", "Holdfast does not read them"),
+    Kind("role", "users and roles", "server"), Kind("order", "documents", "rows"),
 ]
-DOCUMENTS_SHOWN_MAX = 5000  # The further documents of a collection are compared by their count and a checksum.
 OTHER_DATABASE = "Reports"
 VALUES = [None, "", "Grüße, 日本語, 🐘", "two\r\nlines\0", Int64(2**63 - 1), Int64(1), 1, 1.0, -0.0, float("nan"),
           0.1 + 0.2, Decimal128("12345678901234567890.10"), Binary(bytes(range(256))), DatetimeMS(-2**50),
           DatetimeMS(2**50), ObjectId("0" * 24), Regex("a.*", "im"), Code("x"), Timestamp(1, 2), MaxKey(), [], {},
           {"b": 1, "a": [{"c": None}]}, "A value of three megabytes. " * 110_000,
-          Binary(random.Random(0).randbytes(64_000))]
+          Binary(random.Random(0).randbytes(64_000)), Binary(b""), Binary(b"", 2), float("inf")]
 # Transactions change one document of each of these.
 UPDATED = {"sample_customers": 20, "kv": 8, "lists0": 4, "lists1": 4}
 
 
-def shown(raw: bytes) -> tuple[str, str]:
-    """Returns the id of a document, and a text that differs if any byte does."""
-    document = bson.decode(raw, DECODED)
-    key = document.pop("_id", None)
-    fields = {name: value[:40] if isinstance(value, (str, bytes)) else value for name, value in document.items()}
-    return f"_id={key!a}", f"{ascii(fields)[:120]} ({len(raw)} bytes, CRC {zlib.crc32(raw):08x})"
-
-
 def document_of(collection: Any, raw: bytes) -> Object:
-    key, text = shown(raw)
-    return Object("document", key, f"collection {collection.full_name}", text)
+    return Documents(collection.full_name).member(line_of(raw))
 
 
 class Sample:
-    def __init__(self, covers: str) -> None:
+    """It outlives the servers, since a new one is given what the original had."""
+
+    def __init__(self, covers: str, folder: str) -> None:
         self._covers = covers
+        self.groups = Groups(folder)
+        self._reader = Reader(self.groups, [f"{NAME}.{name}" for name in (*UPDATED, "sample_orders")])
         self._definitions: list[Document] | None = None  # commands that make the original's empty collections
+        self._accounts: dict[str, list[Any]] = {}  # the original's users and roles, by their kinds
 
     def populate(self, client: Any) -> None:
         db = client[NAME]
@@ -68,6 +63,9 @@ class Sample:
         db.sample_invoices.insert_many({"_id": i, "net": i, "due": DatetimeMS(2**42)} for i in range(30))
         db.create_collection("sample_recent", capped=True, size=65536, max=100).insert_one({"_id": 1})
         db.create_collection("sample_empty")
+        if self._covers != "rows":  # A time series can only be restored together with its definition.
+            db.create_collection("sample_readings", timeseries={"timeField": "t", "metaField": "sensor"}).insert_many(
+                {"_id": i, "t": DatetimeMS(2**40 + i * 1000), "sensor": i % 2, "value": i / 3} for i in range(10))
         db.create_collection("sample_large_orders", viewOn="sample_orders", pipeline=[{"$match": {"amount": {"$gt": 100}}}])
         db.sample_customers.create_index("name", unique=True)
         db.sample_orders.create_index([("customer", 1), ("amount", -1)], partialFilterExpression={"amount": {"$gt": 0}})
@@ -114,72 +112,41 @@ class Sample:
         return f"db.runCommand({command})"
 
     def survey(self, client: Any) -> pb.Objects:
-        if self._definitions is None:
-            self._definitions = self._read_definitions(client[NAME]) if self._covers == "rows" else []
-        objects = []
         try:
-            others = client.list_database_names() if self._covers == "server" else []
-            for name in sorted({NAME, *others} - {"admin", "config", "local"}):
-                objects += [Object("database", name)] if name in others else []
-                objects += self._read_database(client[name])
-            objects += self._read_accounts(client.admin)
+            if self._definitions is None:
+                self._definitions = _definitions(client.get_database(NAME, codec_options=DECODED)) if self._covers == "rows" else []
+                self._accounts = {kind: list(client.admin.get_collection(name, codec_options=RAW).find())
+                                  for kind, name in ACCOUNTS.items() if self._covers != "server"}
+            found = self._reader.read(client, None if self._covers == "server" else NAME)
         except OperationFailure as error:
             raise Refused(reason(error)) from error
-        return covered(objects, KINDS, self._covers)
+        return pb.Objects(covered(found.objects, KINDS, self._covers).objects, found.notes)
 
     def provide(self, client: Any) -> None:
         for command in self._definitions or []:
             client[NAME].command(command)
+        copy_accounts(client.admin, self._accounts)
 
-    @staticmethod
-    def _collections(db: Any) -> list[Document]:
-        return [entry for entry in db.list_collections(filter={"name": {"$not": re.compile(r"^system\.")}})
-                if entry["type"] != "timeseries"]
 
-    def _read_definitions(self, db: Any) -> list[Document]:
-        commands = []
-        for entry in self._collections(db):
-            commands.append({"create": entry["name"], **entry["options"]})
-            indexes = db[entry["name"]].list_indexes() if entry["type"] == "collection" else []
-            if others := [index for index in indexes if index["name"] != "_id_"]:
-                commands.append({"createIndexes": entry["name"], "indexes": others})
-        return commands
+def copy_accounts(admin: Any, accounts: dict[str, list[Any]]) -> None:
+    """Adds users and roles as mongorestore does, since createUser can't take the hash of a password."""
+    if not any(accounts.values()):
+        return
+    names = {kind: f"provided_{kind}s" if accounts[kind] else "" for kind in ACCOUNTS}
+    for kind in filter(names.get, names):
+        admin[names[kind]].insert_many(accounts[kind])
+    admin.command({"_mergeAuthzCollections": 1, "tempUsersCollection": names["user"] and f"admin.{names['user']}",
+                   "tempRolesCollection": names["role"] and f"admin.{names['role']}", "db": "", "drop": False})
+    for name in filter(None, names.values()):
+        admin.drop_collection(name)
 
-    def _read_database(self, db: Any) -> list[Object]:
-        objects = []
-        for entry in self._collections(db):
-            collection = db.get_collection(entry["name"], codec_options=RAW)
-            if entry["type"] == "view":
-                objects.append(Object("view", collection.full_name, "", definition(entry["options"])))
-                continue
-            parent = f"collection {collection.full_name}"
-            objects += [Object("collection", collection.full_name),
-                        Object("definition", "", parent, definition(entry["options"])), *self._documents(collection)]
-            for index in db[entry["name"]].list_indexes():
-                # A restore makes indexes of the newest version, and writes numbers that stand for flags as flags.
-                options = {name: bool(value) if name in ("sparse", "unique") else value
-                           for name, value in index.to_dict().items() if name not in ("v", "name", "background")}
-                objects.append(Object("index", index["name"], parent, definition(options)))
-        return objects
 
-    @staticmethod
-    def _documents(collection: Any) -> list[Object]:
-        objects: list[Object] = []
-        count = checksum = 0
-        # The driver itself writes that document whenever it asks whether the set serves.
-        for document in collection.find({"_id": {"$ne": 0}} if collection.name == "kv" else {}).sort("_id"):
-            if len(objects) < DOCUMENTS_SHOWN_MAX or collection.name == "sample_orders":  # Transactions add to it.
-                objects.append(document_of(collection, document.raw))
-            else:
-                count, checksum = count + 1, zlib.crc32(document.raw, checksum)
-        rest = Object("document", f"that stands for all after the first {DOCUMENTS_SHOWN_MAX}",
-                      f"collection {collection.full_name}", f"{count} documents with the checksum {checksum:08x}")
-        return [*objects, rest] if count else objects
-
-    @staticmethod
-    def _read_accounts(admin: Any) -> list[Object]:
-        users = [Object("user", user["_id"], "", f"{user['roles']}, with the password of the fingerprint "
-                                                 f"{zlib.crc32(bson.encode(user['credentials'])):08x}")
-                 for user in admin["system.users"].find()]
-        return users + [Object("role", role["_id"], "", f"{role['privileges']}, {role['roles']}")
-                        for role in admin["system.roles"].find()]
+def _definitions(db: Any) -> list[Document]:
+    """Leaves out time series, since mongorestore refuses to fill one that exists."""
+    commands = []
+    for entry in (one for one in collections_of(db) if one["type"] != "timeseries"):
+        commands.append({"create": entry["name"], **entry["options"]})
+        indexes = db[entry["name"]].list_indexes() if entry["type"] != "view" else []
+        if others := [index for index in indexes if index["name"] != "_id_" and not index.get("clustered")]:
+            commands.append({"createIndexes": entry["name"], "indexes": others})
+    return commands

@@ -59,6 +59,7 @@ class ReplicaSet:
     def __init__(self) -> None:
         self.places: dict[int, pb.Place] = {}
         self.seen: Timestamp | None = None  # the latest cluster time that was reported to a client
+        self.is_for_user = False  # A user's restore must find no document of the driver on its new server.
         self._begin = int(time.time()) - 60  # Cluster times are counted from here on, so that revisions are small.
         self._clients: dict[bool, Any] = {}  # of the whole set, by whether their writes are retryable
         self._members: dict[int, Any] = {}
@@ -154,7 +155,10 @@ class ReplicaSet:
     def now(self, deadline: float) -> Timestamp:
         """Returns the time of a new write. It follows all confirmed ones, and nothing before it can be lost."""
         with self.client().start_session(causal_consistency=False) as session, pymongo.timeout(time_left(deadline)):
-            self.client()[NAME].kv.replace_one({"_id": 0}, {"w": ObjectId()}, upsert=True, session=session)
+            if self.is_for_user:
+                self.client().admin.command({"appendOplogNote": 1, "data": {"w": 1}, "writeConcern": {"w": "majority"}}, session=session)
+            else:
+                self.client()[NAME].kv.replace_one({"_id": 0}, {"w": ObjectId()}, upsert=True, session=session)
             return session.operation_time
 
     def wait_for(self, n: int, moment: Timestamp, deadline: float) -> None:
