@@ -71,7 +71,7 @@ class Sqlite(Pairs):
     def test_the_load_runs_once_for_a_campaign(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             load = f"--load={SQL} 'CREATE TABLE mine AS SELECT random() AS a'"
-            save = f"{SQL} 'SELECT a FROM mine' >>{folder}/seen || true; {{}}"  # The first trial is without the load.
+            save = f"{SQL} 'SELECT a FROM mine' >>{folder}/seen; {{}}"
             expect_pass(self.verdict(load, f"--writable={folder}", "--plans=2", "--seed=1", save=save, steps=""))
             self.assertEqual(len(set(Path(folder, "seen").read_text("utf-8").split())), 1)
 

@@ -143,7 +143,7 @@ class Limits(InFolder):
     def test_a_restore_that_has_worked_is_not_excused_by_a_missing_program(self) -> None:
         (self.folder / "plan").write_text(plan(BACKUP, BACKUP))
         output = self.call(1, "run", "--system=sqlite", f"--save={SAVE}", f"--restore=no-such; mkdir once && {RESTORE}", "--plan=plan",
-                           "--no-minimize", "--repeat=0")
+                           "--writable=.", "--no-minimize", "--repeat=0")
         self.assertIn("code: restore.command-fails", output)
 
     def test_ctrl_c_is_neither_a_finding_nor_a_pass(self) -> None:

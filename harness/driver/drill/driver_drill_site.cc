@@ -75,9 +75,11 @@ absl::Status DriverDrillSite::Populate() {
   const Groundwork& groundwork = options_.groundwork;
   for (const Description::Hazard& hazard : system_->description().hazards()) {
     if (std::ranges::count(groundwork.hazards, hazard.name()) == 0) continue;
-    remarks_.insert(
-        absl::StrCat("warning: your commands meet a known defect, so the sample was tested without such values: ",
-                     hazard.warning()));
+    remarks_.insert(absl::StrCat(
+        groundwork.has_met_hazards
+            ? "warning: your commands meet a known defect, so the sample was tested without such values: "
+            : "the sample lacked values that meet a known defect, as a trial of them could have changed your files: ",
+        hazard.warning()));
   }
   const absl::Status started = system_->Start();
   if (!started.ok() || !groundwork.image.empty()) return started;

@@ -30,7 +30,8 @@ class DriverDrillSite final : public DrillSite {
  public:
   // What was done once for all plans; see preflight.h.
   struct Groundwork {
-    std::vector<std::string> hazards = {};  // the names of those that the commands have met
+    std::vector<std::string> hazards = {};  // the names of those that the sample goes without
+    bool has_met_hazards = false;           // Otherwise the commands could not be tried on them.
     std::string image = {};  // Not empty: the server's files after --load, with which the system was created.
     std::string why_no_image = {};
     uint64_t load_ms = 0;

@@ -147,14 +147,18 @@ absl::StatusOr<DriverDrillSite::Groundwork> Preflight(const LiveSystem::Options&
       return status.ok() ? absl::StatusOr<Texts>(Texts()) : status;
     });
   }
-  if (results.ok() && options.backup.covers != covers_missing && !description.hazards().empty()) {
+  if (!results.ok()) return results.status();
+  DriverDrillSite::Groundwork groundwork;
+  if (!options.backup.is_sandboxed() || !options.backup.sandbox->writable.empty()) {
+    for (const Description::Hazard& hazard : description.hazards()) groundwork.hazards.push_back(hazard.name());
+  } else if (options.backup.covers != covers_missing && !description.hazards().empty()) {
     results = InChildProcess([&](const BeginStep& begin) {
       begin("trying your commands on values that meet known defects");
       return MetHazards(options, description);
     });
+    if (!results.ok()) return results.status();
+    groundwork = {.hazards = *std::move(results), .has_met_hazards = true};
   }
-  if (!results.ok()) return results.status();
-  DriverDrillSite::Groundwork groundwork{.hazards = *std::move(results)};
   const bool has_setup = options.backup.recipe && options.backup.recipe->Has("setup");
   if (!has_setup && options.backup.load.empty()) return groundwork;
   results = InChildProcess([&](const BeginStep& begin) { return TryLoad(options, groundwork.hazards, begin); });

@@ -53,6 +53,14 @@ VIEWS = [
     "SELECT * FROM (SELECT a, NOT a, a IS NOT TRUE, a NOT BETWEEN 1 AND 2, b NOT REGEXP 'x', IF(l = b, 'it''s', '\\\\') FROM t) d",
     "SELECT a FROM t WHERE a AND NOT b AND l = 'é' AND (a, b) IN ((1, 'x'), (2, 'y')) AND a IN (1) AND TRIM(b) <=> NULL",
 ]
+# MySQL spells the character sets of these columns and literals in another way after a restore.
+OF_MYSQL = [
+    "SET NAMES latin1",
+    "CREATE TABLE m (a varchar(9) COLLATE utf8mb4_bin, e enum('a b', 'c)'), b varchar(9) AS (CONCAT(a, 'x')) STORED, CHECK (a <> 'x'), "
+    "KEY ((LOWER(CONCAT(a, 'y'))))) COLLATE utf8mb4_unicode_ci",
+    "ALTER TABLE m ADD n text",
+    "SET NAMES utf8mb4",
+]
 
 
 class Server(omissions.Scratch):  # type: ignore[misc]
@@ -217,8 +225,9 @@ class ReaderTest(unittest.TestCase):
     def test_definitions_are_equal_after_a_dump(self) -> None:
         table = "CREATE TABLE t (a int, b varchar(9) CHECK (b <> 'x'), l varchar(9) CHARACTER SET latin1 DEFAULT (CONCAT('a', 'b')))"
         clock = ["CREATE TABLE c (a int, b datetime(6) AS (NOW(6)))", "INSERT INTO c (a) VALUES (1)"]  # Only MariaDB allows it.
-        for server, more in zip(self.servers, (clock, [])):
-            server.create(";\n".join([table, *more, *(f"CREATE VIEW v{i} AS {view}" for i, view in enumerate(VIEWS))]))
+        for server in self.servers:
+            more = clock if server is self.servers[0] else OF_MYSQL
+            server.create(";\n".join([table] + more + [f"CREATE VIEW v{i} AS {view}" for i, view in enumerate(VIEWS)]))
             original = server.read()
             self.assertEqual(server.restore(server.dump()), [])
             self.assertEqual(omissions.differences(original, server.read(), server.groups), [])

@@ -25,7 +25,7 @@ Key = tuple[str, str, str]  # the kind, the name of the table or program, and th
 PROGRAMS = ("view", "trigger", "routine", "event")
 TOKEN = re.compile(r"""(?:--\s|#).*|/\*(?s:.*?)\*/|(?P<text>'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`)|\w+|\S""")
 # MySQL names the character set of a column or not, depending on how it was made. Its catalogue has the one in effect.
-COLUMN_CHARACTER_SET = r"(?m)(?<=^definition=)(\S+(?:\(.*?\))?)(?: CHARACTER SET \w+)?(?: COLLATE \w+)?"
+COLUMN_CHARACTER_SET = r"(?m)(?<=^definition=)(\w+(?:\((?:'[^']*'|[^')])*\))?)(?: CHARACTER SET \w+)?(?: COLLATE \w+)?"
 # In expressions of a table, MySQL gives a literal the character set of the session that has last changed the table.
 INTRODUCER = r"\b_(utf8mb[34]|latin1|ascii)(?=\\?')"
 LOSES_TIME_ZONE = "mydumper 0.10 does not save the time zone of an event, so that the restored event runs by UTC."
@@ -162,7 +162,7 @@ class _Reading:
         stored = [column for column in sorted(columns, key=lambda column: int(column["ordinal_position"]))
                   if "VIRTUAL GENERATED" not in column.get("extra", "")]
         source, key = table.sql, [_unquoted(column) for column in table.key]
-        if re.search(r"^[^']*('([^']|'')*'[^']*)*WITH SYSTEM VERSIONING", table.options):
+        if "WITH SYSTEM VERSIONING" in re.sub("'[^']*'", "", table.options):
             source += " FOR SYSTEM_TIME ALL"
             if not any(column.get("generation_expression") == "ROW END" for column in stored):
                 stored += [{"column_name": name, "data_type": "timestamp"} for name in ("row_start", "row_end")]

@@ -14,7 +14,7 @@ from sqlite_survey import KINDS, Survey
 
 INFINITY = pb.Description.Hazard(
     "sqlite-dump-infinity", "no such column: Inf",
-    "The installed sqlite3 writes an infinite real as Inf, which it can't load again, so these commands fail on a database that has one.")
+    "SQLite's quote(), and the .dump of some versions, write an infinite real as Inf, which can't be loaded again.")
 LOCK_MS = 600_000
 SCHEMA = """
 CREATE TABLE accounts (id INTEGER PRIMARY KEY, owner TEXT NOT NULL COLLATE NOCASE, balance INTEGER CHECK (balance > -1e9)) STRICT;

@@ -1,6 +1,7 @@
 """Reads everything that a file holds, for the comparison of an original with what a user's commands have restored."""
 from __future__ import annotations
 
+import dataclasses
 import hashlib
 import json
 import re
@@ -80,9 +81,7 @@ class Survey:
             elif kind != "table":
                 yield _definition(kind, name, "", sql)
             elif is_shadow:
-                yield _definition("definition", f"of {name}", f"table {name.rpartition('_')[0]}", sql)
-                if not name.endswith(INDEX_PAGES):
-                    yield from self._content(shell, name, sql, deadline)
+                yield from self._shadow(shell, name, sql, deadline)
             else:
                 yield from (Object("table", name), _definition("definition", "", f"table {name}", sql))
                 yield from self._content(shell, name, sql, deadline)
@@ -103,6 +102,16 @@ class Survey:
             return index
         layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
         return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]
+
+    def _shadow(self, shell: Shell, name: str, sql: str, deadline: float) -> Iterator[Object]:
+        """A shadow table is a part of its virtual table, through which that with the rows is read."""
+        parent = f"table {name.rpartition('_')[0]}"
+        yield _definition("definition", f"of {name}", parent, sql)
+        if not name.endswith((*INDEX_PAGES, "_content")):
+            layout, select = self._select(shell, name, deadline)
+            layout.kind, layout.parent = "index", parent
+            for group in self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file)):
+                yield dataclasses.replace(group, name=name)
 
     @staticmethod
     def _select(shell: Shell, table: str, deadline: float, with_rowid: bool = False) -> tuple[Rows, Callable[[str], str]]:
