@@ -126,12 +126,16 @@ holdfast_command_test(scripts_of_redis LABELS scenario server redis COMMAND ${sc
 holdfast_command_test(scripts_of_postgres LABELS scenario server postgres COMMAND ${scripts_test} Postgres)
 holdfast_command_test(scripts_of_postgres_in_one_command LABELS nightly postgres COMMAND ${scripts_test} PostgresInOneCommand)
 holdfast_command_test(scripts_of_mariadb LABELS nightly mariadb TIMEOUT 3600 COMMAND ${scripts_test} Mariadb)
-foreach(system mariadb postgres sqlite)
+foreach(labels "mariadb;mysql" postgres sqlite)
+  list(GET labels 0 system)
   set(omissions_test ${here}/systems/${system}/${system}_omissions_test.py)
-  holdfast_command_test(reader_of_${system} LABELS server ${system} COMMAND ${omissions_test} ReaderTest)
+  holdfast_command_test(reader_of_${system} LABELS server ${labels} COMMAND ${omissions_test} ReaderTest)
   holdfast_command_test(omissions_of_${system} LABELS nightly ${system} TIMEOUT 3600 COMMAND ${omissions_test} EveryOmissionTest)
 endforeach()
-holdfast_command_test(reader_of_mongodb LABELS server mongodb COMMAND ${here}/systems/mongodb/mongodb_reader_test.py)
+# It needs the Python that has pymongo.
+holdfast_command_test(reader_of_mongodb LABELS server mongodb
+  COMMAND sh -c "test -d \"$0\" || ! echo build/systems lacks mongodb || exit 77 && PATH=\"$0:$PATH\" exec python3 -B \"$1\""
+          ${PROJECT_SOURCE_DIR}/build/systems/mongodb/bin ${CMAKE_CURRENT_SOURCE_DIR}/systems/mongodb/mongodb_reader_test.py)
 holdfast_command_test(reader_of_redis LABELS server redis COMMAND ${here}/systems/valkey/valkey_survey_test.py)
 foreach(labels mariadb mongodb "postgres;postgres-18" valkey)
   list(GET labels 0 system)
