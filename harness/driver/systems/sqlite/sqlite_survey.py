@@ -5,6 +5,7 @@ import dataclasses
 import hashlib
 import json
 import re
+import struct
 from collections.abc import Callable, Collection, Iterator
 
 from holdfast_sdk import messages as pb
@@ -40,12 +41,17 @@ FROM sqlite_schema WHERE sql NOT NULL;"""
 SEQUENCES = "SELECT json_array(name, seq) FROM sqlite_sequence WHERE rowid IN (SELECT min(rowid) FROM sqlite_sequence GROUP BY name);"
 # The value of the column @ in one line. It tells all types and all bits of a real apart, except the sign of zero.
 EXACT = ("CASE typeof(@) WHEN 'integer' THEN @ WHEN 'text' THEN json_quote(@ || '') "
-         "WHEN 'real' THEN quote(@ + 0.0) || ' ' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
+         "WHEN 'real' THEN 'r' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
 TOKEN = re.compile(r"""--[^\n]*|/\*.*?(?:\*/|\Z)|('(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*]|\w+|\S)""", re.DOTALL)
 NUL_DEFECT = "The program sqlite3 writes a text only up to its first NUL character, in .dump and in every other output."
 
 
 class TableRows(Rows):
+    def member(self, line: bytes) -> Object:
+        fields = (repr(struct.unpack(">d", bytes.fromhex(field[1:].decode()))[0]).encode() if field.startswith(b"r") else field
+                  for field in line.split(b"\t"))
+        return super().member(b"\t".join(fields))
+
     def defect(self, expected: bytes, seen: bytes) -> str:
         return NUL_DEFECT if re.sub(rb'(?<!\\)((?:\\\\)*)\\u0000[^\t]*', rb'\1"', expected) == seen else ""
 
