@@ -31,7 +31,7 @@ from holdfast_sdk.messages import Contrast, Objects  # noqa: E402
 from mariadb_catalogues import EXCLUDED, OF_DATABASES, OF_SERVER, is_excluded  # noqa: E402
 from mariadb_cluster import Connection, Rejected, query  # noqa: E402
 from mariadb_products import MARIADB  # noqa: E402
-from mariadb_reader import Reader  # noqa: E402
+from mariadb_reader import LOSES_CHARACTERS, Reader  # noqa: E402
 from mariadb_rows import ROUNDS_FLOAT  # noqa: E402
 from mariadb_survey import databases, quoted  # noqa: E402
 
@@ -51,6 +51,7 @@ VIEWS = [
     "SELECT b, COUNT(*), GROUP_CONCAT(DISTINCT a ORDER BY a SEPARATOR '; ') FROM t GROUP BY 1 HAVING COUNT(*) > 1 ORDER BY 2",
     "SELECT CASE WHEN a THEN 'x' ELSE b END AS c, CONCAT(a, l, 'é') AS d, CAST(a AS char) AS e, NOW() - INTERVAL 1 DAY AS f FROM t",
     "SELECT * FROM (SELECT a, NOT a, a IS NOT TRUE, a NOT BETWEEN 1 AND 2, b NOT REGEXP 'x', IF(l = b, 'it''s', '\\\\') FROM t) d",
+    "SELECT '😀', CONCAT(b, '💩?') AS c, _utf8mb4 x'f09f9880' AS d FROM t WHERE b <> '🐬'",
     "SELECT a FROM t WHERE a AND NOT b AND l = 'é' AND (a, b) IN ((1, 'x'), (2, 'y')) AND a IN (1) AND TRIM(b) <=> NULL",
 ]
 # MySQL spells the character sets of these columns and literals in another way after a restore.
@@ -250,6 +251,27 @@ class ReaderTest(unittest.TestCase):
             server.create(f"CREATE TABLE t (id int PRIMARY KEY, f float);\nINSERT INTO t VALUES {rows}")
             fingerprints += [one.fingerprint for one in server.read() if one.kind == "row"]
         self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members], [ROUNDS_FLOAT, ""])
+
+    def test_changed_characters_and_bytes_of_definitions_are_noticed(self) -> None:
+        schemas = ["CREATE TABLE t (b binary(2) DEFAULT 0xff00)", "CREATE TABLE t (a varchar(5) NOT NULL DEFAULT '😀')",
+                   "CREATE TABLE t (a enum('it''s', '😀'))", "CREATE TABLE t (a set('x', 'y', '😀'))", "CREATE VIEW v AS SELECT '😀' AS a",
+                   "CREATE TABLE t (a text);\nCREATE TRIGGER r BEFORE INSERT ON t FOR EACH ROW SET NEW.a = '😀'"]
+        for server in self.servers:
+            for schema in schemas:
+                with self.subTest(client=server.client[0], schema=schema):
+                    readings = []
+                    for text in (schema, schema, schema.replace("😀", "💩").replace("0xff", "0xfe")):
+                        server.create(text)
+                        readings.append(server.read())
+                    self.assertEqual([bool(omissions.differences(readings[0], one, server.groups)) for one in readings[1:]], [False, True])
+
+    def test_a_default_that_a_dump_loses_is_a_known_defect(self) -> None:
+        server = self.servers[0]
+        server.create("CREATE TABLE t (a varchar(5) DEFAULT 'a😀', b varchar(5) DEFAULT '?')")
+        original = server.read()
+        self.assertEqual(server.restore(server.dump()), [])
+        fingerprints = [one.fingerprint for one in original + server.read() if one.kind == "literal"]
+        self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members], [LOSES_CHARACTERS])
 
     def test_provided_accounts_are_those_of_the_original(self) -> None:
         of_mysql = "CREATE USER u IDENTIFIED BY 'sample' PASSWORD EXPIRE ACCOUNT LOCK COMMENT 'é';\nCREATE ROLE r;\nGRANT r TO u"

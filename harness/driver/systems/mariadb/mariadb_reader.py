@@ -6,6 +6,7 @@ mariadb_catalogues.py says what is left out. A reader outlives the servers, and 
 from __future__ import annotations
 
 import collections
+import json
 import re
 from collections.abc import Sequence
 from hashlib import sha256
@@ -29,6 +30,10 @@ COLUMN_CHARACTER_SET = r"(?m)(?<=^definition=)(\w+(?:\((?:'[^']*'|[^')])*\))?)(?
 # In expressions of a table, MySQL gives a literal the character set of the session that has last changed the table.
 INTRODUCER = r"\b_(utf8mb[34]|latin1|ascii)(?=\\?')"
 LOSES_TIME_ZONE = "mydumper 0.10 does not save the time zone of an event, so that the restored event runs by UTC."
+# The catalogues have question marks in place of these characters.
+BEYOND_BMP = "[\U00010000-\U0010ffff]"
+LOSES_CHARACTERS = ("SHOW CREATE TABLE, and so every dump, has a question mark for each character of four bytes in a default, "
+                    "or in a member of an ENUM or SET.")
 
 
 class TimeZone(Layout):
@@ -36,6 +41,13 @@ class TimeZone(Layout):
 
     def defect(self, expected: bytes, seen: bytes) -> str:
         return LOSES_TIME_ZONE if seen == b"\t+00:00" else ""
+
+
+class Literals(Layout):
+    """Those defaults and members of ENUM and SET in a table that its definition shows with a question mark, as they really are."""
+
+    def defect(self, expected: bytes, seen: bytes) -> str:
+        return LOSES_CHARACTERS if re.sub(BEYOND_BMP, "?", expected.decode(errors="replace")).encode() == seen else ""
 
 
 class Reader:
@@ -50,7 +62,7 @@ class Reader:
         self.is_first = True
 
     def read(self, connection: Connection, client: Sequence[str], database: str | None, deadline: float) -> Objects:
-        """Reads one database, or the whole server for None. Raises Refused if a table is damaged."""
+        """Reads the accounts and one database, or the whole server for None. Raises Refused if a table is damaged."""
         query(connection, SESSION)
         reading = _Reading(self, connection, client, deadline)
         for name in survey.databases(connection):
@@ -58,6 +70,7 @@ class Reader:
                 reading.add_database(name)
             else:
                 reading.found.notes.append(f"The database {shown(name)} is not compared. It belongs to --covers=server.")
+        reading.found.objects += accounts.read(connection)
         if database is None:
             reading.add_server()
         self.is_first = False
@@ -74,7 +87,6 @@ class _Reading:
         self._catalogues = {name.lower() for (name,) in query(connection, "SHOW TABLES IN information_schema")}
 
     def add_server(self) -> None:
-        self.found.objects += accounts.read(self._connection)
         tables = [("information_schema", name, name) for name in OF_SERVER if name in self._catalogues]
         tables += [("mysql", name, f"mysql.{name}") for name, _ in survey.tables(self._connection, "mysql") if name not in OF_ACCOUNTS]
         for database, name, catalogue in tables:
@@ -97,6 +109,7 @@ class _Reading:
                     self._add_sequence(table)
                     continue
                 self._add_definition(table, name, described)
+                self._add_literals(table, database)
                 damage = self._add_rows(table, f"{database}.{name}", columns[name])
             except Rejected as error:
                 damage = str(error)
@@ -154,6 +167,24 @@ class _Reading:
         if table.name in counters:
             self.found.objects.append(Object("counter", "", parent, str(min(table.counter, counters[table.name])), is_position=True))
 
+    def _add_literals(self, table: survey.Table, database: str) -> None:
+        """Stores each literal in a temporary copy of its column, since DEFAULT() may give NULL for a table without rows."""
+        lines, copy = [], f"{quoted(database)}.`holdfast literals`"
+        for column, text in table.columns.items():
+            literals = {"default": "DEFAULT"} if re.match(r"(char|varchar|enum|set)\(.*? DEFAULT '([^']|'')*\?", text) else {}
+            if listing := re.match(r"(enum|set)\(((?:'[^']*'|,)*)\)", text):
+                literals |= {f"member {i + 1}": str(i + 1 if listing[1] == "enum" else 1 << i)
+                             for i, member in enumerate(re.findall(r"(?:'[^']*')+", listing[2])) if "?" in member}
+            for name, literal in literals.items():
+                query(self._connection, "SET sql_log_bin = OFF")
+                query(self._connection, f"CREATE TEMPORARY TABLE {copy} SELECT {column} AS c, 1 AS visible FROM {table.sql} LIMIT 0")
+                query(self._connection, f"INSERT INTO {copy} (c) VALUES ({literal})")
+                stored = records(self._connection, f"SELECT CONVERT(c USING utf8mb4) AS c FROM {copy}")[0].get("c")
+                query(self._connection, f"DROP TEMPORARY TABLE {copy}")
+                lines.append(f"{name} of {_in_one_line(_unquoted(column))}\t{_in_one_line(stored or '')}\n")
+        if content := "".join(lines).encode():
+            self.found.objects += self._reader.groups.read(Literals("literal", f"table {table.name}"), lambda file: file.write(content))
+
     def _add_rows(self, table: survey.Table, plain_name: str, columns: list[Record]) -> str:
         """Returns the damage that CHECK TABLE finds. A virtual column is not stored, and may depend on the clock."""
         if table.engine == "MEMORY":
@@ -193,6 +224,11 @@ class _Reading:
         kind, name, routine_type = key
         if kind in ("routine", "event"):
             lines = [f"definition={self._show_create(routine_type or 'EVENT', f'{quoted(database)}.{quoted(name)}')}", *lines]
+        elif any("?" in line for line in lines):
+            # The rest of SHOW CREATE may be spelled in another way after a restore.
+            statement = self._show_create(kind.upper(), f"{quoted(database)}.{quoted(name)}")
+            if characters := "".join(re.findall(BEYOND_BMP, statement)):
+                lines = [*lines, f"characters_shown_as_question_marks={characters}"]
         whole = f"{shown(database)}.{name}" + f" ({routine_type.lower()})" * bool(routine_type)
         zones = [line for line in lines if line.startswith("time_zone=")]
         self._add(kind, whole, "", [line for line in lines if line not in zones])
@@ -206,7 +242,11 @@ class _Reading:
         record = records(self._connection, f"SHOW CREATE {what} {name}")[0]
         if what.startswith("PACKAGE"):
             query(self._connection, SESSION)
-        return record.get(f"create {what.lower()}", "")
+        return record.get("sql original statement" if what == "TRIGGER" else f"create {what.lower()}", "")
+
+
+def _in_one_line(text: str) -> str:
+    return json.dumps(text, ensure_ascii=False)
 
 
 def _unquoted(name: str) -> str:

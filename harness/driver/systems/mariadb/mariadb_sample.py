@@ -16,7 +16,6 @@ from holdfast_sdk import Refused, Uncertain, tools
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups, listed
-from holdfast_sdk.sample import covered
 from mariadb_backups import load
 from mariadb_clients import TABLES, transaction
 from mariadb_cluster import Cluster, Connection, Rejected, be_patient, query
@@ -33,9 +32,10 @@ KINDS = [
     Kind("options", "tables and columns", "database"), Kind("sequence", "sequences", "database"), Kind("range", "sequences", "database"),
     Kind("view", "views", "database"), Kind("routine", "routines", "database"), Kind("trigger", "triggers", "database"),
     Kind("event", "events", "database"), Kind("constraint", "constraints", "database"), Kind("index", "indexes", "database"),
-    Kind("time zone", "events", "database"),
+    Kind("time zone", "events", "database"), Kind("literal", "tables and columns", "database"),
     Kind("counter", "counters of AUTO_INCREMENT", "database"), Kind("system row", "other tables of the database mysql", "server"),
     Kind("memory row", "rows of MEMORY tables", "rows", "a backup of files does not keep them"),
+    Kind("root password", "passwords of root", "server", "Holdfast logs in with the accounts that every new server has"),
 ]
 # A line that begins with blanks continues a statement.
 SCHEMA = """
@@ -144,6 +144,22 @@ def _store_counters(connection: Connection) -> None:
                     query(connection, f"ALTER TABLE {table.sql} AUTO_INCREMENT = {table.counter}, ALGORITHM = INPLACE")
 
 
+def _definitions(cluster: Cluster, connection: Connection, databases: list[str], deadline: float) -> bytes:
+    """Returns a dump without rows. It leaves out the views that the original can't read either."""
+    program, *options = cluster.servers.product.dump
+    options = [option for option in options if option != "--dump-history"]
+    for database, name in query(connection, "SELECT table_schema, table_name FROM information_schema.views WHERE table_schema IN %s",
+                                [databases]):
+        try:
+            query(connection, f"SHOW COLUMNS FROM {survey.quoted(database)}.{survey.quoted(name)}")
+        except Rejected:
+            options.append(f"--ignore-table={database}.{name}")
+    with tempfile.NamedTemporaryFile() as file:
+        tools.run([program, *cluster.servers.login(cluster.primary), *options, "--no-data", "--skip-lock-tables",
+                   f"--result-file={file.name}", "--databases", "--", *databases], deadline)
+        return file.read()
+
+
 class Sample:
     """It outlives the servers, since a new one is given what the original had."""
 
@@ -151,7 +167,7 @@ class Sample:
         self._covers = servers.covers
         self.groups = Groups(os.path.dirname(servers.places[1].dir))
         self._reader = Reader(self.groups, {f"{DATABASE}.{name}" for name, _, _ in TRANSACTION})
-        self._provided: str | None = None  # statements
+        self._provided: bytes | None = None  # statements
         self._is_new = False  # The server has not been started again since it was filled.
 
     def populate(self, cluster: Cluster) -> None:
@@ -199,22 +215,25 @@ class Sample:
             found = self._reader.read(connection, client, None if self._covers == "server" else DATABASE, deadline)
             if self._provided is None:
                 self._provided = self._outside_scope(cluster, connection, deadline)
-        return pb.Objects(covered(found.objects, KINDS, self._covers).objects, found.notes)
+        return found
 
     def provide(self, cluster: Cluster, nothing: bool, deadline: float) -> None:
         if self._provided and not nothing:
-            with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
-                print(self._provided, file=file, flush=True)
+            with tempfile.NamedTemporaryFile() as file:
+                file.write(self._provided)
+                file.flush()
                 load(cluster, file.name, deadline)
         cluster.close_idle()
 
-    def _outside_scope(self, cluster: Cluster, connection: Connection, deadline: float) -> str:
+    def _outside_scope(self, cluster: Cluster, connection: Connection, deadline: float) -> bytes:
+        """Returns statements that make the accounts, and the definitions that the backup need not hold."""
         if self._covers == "server":
-            return ""
+            return b""
         database = query(connection, f"SHOW CREATE DATABASE {DATABASE}")[0][1]
-        statements = [f"{statement};" for statement in ("SET NAMES utf8mb4", *accounts.copy(connection), database, f"USE {DATABASE}")]
-        if self._covers == "rows":
-            program, *options = cluster.servers.product.dump
-            options = [option for option in options if option != "--dump-history"]
-            statements.append(tools.run([program, *cluster.servers.login(cluster.primary), *options, "--no-data", DATABASE], deadline))
-        return "\n".join(statements)
+        script = "".join(f"{statement};\n" for statement in ("SET NAMES utf8mb4", *accounts.copy(connection), database)).encode()
+        names = survey.databases(connection)
+        if self._covers == "rows" or names != [DATABASE]:
+            script += _definitions(cluster, connection, names, deadline)
+            if self._covers == "database":  # Its definitions were there only for the views of other databases that use them.
+                script += f"SET foreign_key_checks = OFF;\nDROP DATABASE {DATABASE};\n{database};\n".encode()
+        return script

@@ -9,7 +9,7 @@ import re
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import brief
-from mariadb_cluster import Connection, query, value
+from mariadb_cluster import Connection, named_query, query
 
 Object = pb.Objects.Object
 NAME = r"`(?:[^`]|``)+`"
@@ -94,7 +94,8 @@ class Table:
         self._connection = connection
         self.name = f"{shown(database)}.{shown(name)}"
         self.sql = f"{quoted(database)}.{quoted(name)}"
-        whole = value(connection, f"SHOW CREATE TABLE {self.sql}")
+        # The default of a binary column is shown as its bytes.
+        whole = named_query(connection, f"SHOW CREATE TABLE {self.sql}")[1][0][-1].decode(errors="backslashreplace")
         self.definition: str = re.sub(NO_DEFINITION, "", whole)
         counter = re.search(r"\n\) [^'\n]*? AUTO_INCREMENT=(\d+)", whole)
         self.counter = int(counter[1]) if counter else 1
