@@ -85,10 +85,20 @@ class Postgres(Pairs):
         expect_pass(self.verdict(load, save='{}; pg_dumpall -r | grep ROLE >"$HOLDFAST_BACKUP/roles"',
                                  restore=f'{{}}; {roles} | cmp - "$HOLDFAST_BACKUP/roles"'))
 
+    def test_tablespaces_are_provided(self) -> None:
+        tablespace = """-c 'SET allow_in_place_tablespaces = on' -c "CREATE TABLESPACE fast LOCATION ''" """
+        expect_pass(self.verdict(f"--load={PSQL} {tablespace} -c 'CREATE TABLE t (a int) TABLESPACE fast'"))
+
     def test_the_schema_public_may_be_made_anew_with_its_grants(self) -> None:
         anew = f"{PSQL} -c 'DROP SCHEMA public; CREATE SCHEMA public"
         expect_pass(self.verdict(restore=anew + "; GRANT USAGE ON SCHEMA public TO PUBLIC'; {}"))
         self.expect(self.verdict(restore=anew + "'; {}"), "restore.object-differs", "the access list of the schema public")
+
+    def test_a_backup_may_not_harm_what_it_does_not_cover(self) -> None:
+        self.expect(self.verdict(save=f"{{}}; {PSQL} -c 'ALTER ROLE shop_app NOLOGIN'"), "backup.changes-data", "", "shop_app")
+
+    def test_a_grant_on_a_catalog_is_no_new_object(self) -> None:
+        self.expect(self.verdict(restore=f"{{}}; {PSQL} -c 'GRANT SELECT ON pg_authid TO PUBLIC'"), "restore.object-extra", "pg_authid")
 
     def test_a_definition_is_shown_as_it_is(self) -> None:
         load = f"--load={PSQL} -c 'CREATE VIEW v AS SELECT (id + 1) * 2 AS x FROM sample_values'"

@@ -47,7 +47,7 @@ using ObjectWrites = std::vector<std::pair<ObjectId, std::optional<ObjectValue>>
 struct ObjectKind {
   std::string name;
   std::string plural;
-  std::string why_not = {};  // Not empty: such objects are not compared in this run.
+  std::string why_not = {};  // Not empty: a restore need not bring such objects back in this run.
 };
 
 struct ObjectDifference {

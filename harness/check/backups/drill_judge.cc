@@ -92,12 +92,14 @@ std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
   std::vector<ObjectDifference> harmed;
   ObjectWrites in_doubt;
   const DatabaseState expected = StateAfter(backup, backup.transactions.size());
-  for (ObjectDifference& one : WithMembers(DifferencesBetween(expected, backup.after), contrast_)) {
+  std::vector<ObjectDifference> changes = WithMembers(DifferencesBetween(expected, backup.after), contrast_);
+  const std::set<std::string> new_wholes = NewWholes(changes);
+  for (ObjectDifference& one : changes) {
     if (IsWrittenByCommand(one)) continue;
     if (backup.is_in_doubt && !one.group_size && of_transactions.contains({one.id.kind, one.id.parent})) {
       known_.insert(one.id.Whole());
       in_doubt.emplace_back(one.id, one.seen);
-    } else if (!AcceptFromCommand(one)) {
+    } else if (!AcceptFromCommand(one, new_wholes)) {
       harmed.push_back(std::move(one));
     }
   }
@@ -114,30 +116,55 @@ std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
                            DifferenceLines(harmed, kinds_)));
 }
 
+bool DrillJudge::MustComeBack(const ObjectId& id) const {
+  const auto kind = std::ranges::find(kinds_, id.kind, &ObjectKind::name);
+  return kind == kinds_.end() || kind->why_not.empty();
+}
+
+std::set<std::string> DrillJudge::NewWholes(const std::vector<ObjectDifference>& differences) const {
+  std::set<std::string> wholes;
+  for (const ObjectDifference& one : differences) {
+    // The parent of a member may be a member too, which is not known by its name.
+    const bool may_have_old_parent = one.group_size && !one.id.parent.empty();
+    if (!one.expected && !may_have_old_parent && !known_.contains(one.id.Whole())) wholes.insert(one.id.Whole());
+  }
+  return wholes;
+}
+
 bool DrillJudge::IsWrittenByCommand(const ObjectDifference& one) const {
   if (one.expected && one.more > 0 && one.id.parent.empty()) return false;  // Nobody knows whose the others are.
   if (made_by_command_.contains(one.id.Whole())) return true;
   return one.expected && one.more == 0 && added_by_command_.contains(one.id);
 }
 
-bool DrillJudge::AcceptFromCommand(const ObjectDifference& one) {
+bool DrillJudge::AcceptFromCommand(const ObjectDifference& one, const std::set<std::string>& new_wholes) {
   if (one.expected) return false;
-  if (!known_.contains(one.id.Whole())) {
+  if (new_wholes.contains(one.id.Whole())) {
     made_by_command_.insert(one.id.Whole());
     return true;
   }
   if (!one.group_size || !users_objects_.contains(one.id.parent)) return false;
-  extended_by_command_.insert(one.id.parent);
+  extended_by_command_[one.id.parent] += 1 + one.more;
   added_by_command_.insert(one.id);
   return true;
 }
 
 std::vector<ObjectDifference> DrillJudge::Wrong(std::vector<ObjectDifference> differences, Comparison* excused) const {
+  std::erase_if(differences, [this](const ObjectDifference& one) { return !MustComeBack(one.id); });
+  differences = WithMembers(std::move(differences), contrast_);
+  const std::set<std::string> new_wholes = NewWholes(differences);
+  // A backup may hold a row of the command's log as it was meanwhile, but no more rows than the command has written.
+  std::map<std::string, uint64_t> further_rows;
+  for (const ObjectDifference& one : differences) {
+    if (!one.expected && one.group_size) further_rows[one.id.parent] += 1 + one.more;
+  }
   std::vector<ObjectDifference> wrong;
-  for (ObjectDifference& one : WithMembers(std::move(differences), contrast_)) {
-    const bool is_log_entry = !one.expected && one.group_size && extended_by_command_.contains(one.id.parent);
+  for (ObjectDifference& one : differences) {
+    const auto log = extended_by_command_.find(one.id.parent);
+    const bool is_log_entry =
+        !one.expected && one.group_size && log != extended_by_command_.end() && further_rows[log->first] <= log->second;
     if (is_log_entry || IsWrittenByCommand(one)) continue;
-    if (!one.expected && !known_.contains(one.id.Whole())) {
+    if (!one.expected && new_wholes.contains(one.id.Whole())) {
       if (excused != nullptr) excused->added.insert(one.id.Whole());
     } else if (!one.defect.empty() && one.more == 0 && !users_objects_.contains(one.id.Whole())) {
       if (excused != nullptr) excused->defects.insert(one.defect);
@@ -160,7 +187,7 @@ DrillJudge::Comparison DrillJudge::Compare(Wanted wanted, const DatabaseState& r
   Comparison comparison;
   const std::vector<ObjectDifference> differences = Wrong(DifferencesBetween(expected, restored), &comparison);
   for (const auto& [id, value] : expected) {
-    if (!made_by_command_.contains(id.Whole())) comparison.compared.insert(id.kind);
+    if (MustComeBack(id) && !made_by_command_.contains(id.Whole())) comparison.compared.insert(id.kind);
   }
   for (const ObjectDifference& one : differences) comparison.wrong.insert(one.id.kind);
   if (differences.empty()) return comparison;
@@ -208,7 +235,7 @@ int64_t DrillJudge::TransactionsBefore(Moment moment) const {
 
 std::set<std::string> DrillJudge::WrittenByCommand() const {
   std::set<std::string> wholes = made_by_command_;
-  wholes.insert(extended_by_command_.begin(), extended_by_command_.end());
+  for (const auto& [table, rows] : extended_by_command_) wholes.insert(table);
   return wholes;
 }
 

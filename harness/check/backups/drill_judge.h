@@ -72,9 +72,13 @@ class DrillJudge final : public Judge {
   std::set<std::string> WrittenByCommand() const;
 
  private:
+  // Objects of the other kinds count only in the original.
+  bool MustComeBack(const ObjectId& id) const;
+  // Returns ObjectId::Whole of the objects among these that the original never had.
+  std::set<std::string> NewWholes(const std::vector<ObjectDifference>& differences) const;
   bool IsWrittenByCommand(const ObjectDifference& one) const;
   // Returns whether the command may make this change of the original, and remembers it if so.
-  bool AcceptFromCommand(const ObjectDifference& one);
+  bool AcceptFromCommand(const ObjectDifference& one, const std::set<std::string>& new_wholes);
   // Returns the differences that count against a restore. `excused`, which may be null, gets the others.
   std::vector<ObjectDifference> Wrong(std::vector<ObjectDifference> differences, Comparison* excused) const;
   struct Moment {
@@ -90,10 +94,10 @@ class DrillJudge final : public Judge {
   const std::set<std::string> users_objects_;
   const GroupContrast contrast_;
   std::map<uint32_t, BackupSeen> periods_;
-  std::set<std::string> known_;                // ObjectId::Whole of everything that the original ever had
-  std::set<std::string> made_by_command_;      // ObjectId::Whole
-  std::set<std::string> extended_by_command_;  // the user's tables to which it adds rows
-  std::set<ObjectId> added_by_command_;        // those rows
+  std::set<std::string> known_;                          // ObjectId::Whole of everything that the original ever had
+  std::set<std::string> made_by_command_;                // ObjectId::Whole
+  std::map<std::string, uint64_t> extended_by_command_;  // the user's tables to which it has added rows, and how many
+  std::set<ObjectId> added_by_command_;                  // those rows
 };
 
 }  // namespace holdfast::check

@@ -66,7 +66,9 @@ class DrillJudgeTest : public testing::Test {
                              {RowId("sample"), GroupValue("of sample")},
                              {RowId("log"), GroupValue("of log")}};
   std::map<std::string, std::vector<ObjectDifference>> members_;  // by the fingerprint that was seen
-  DrillJudge judge_{{{"table", "tables"}, {"row", "rows"}}, {"table log"}, [this](const ObjectDifference& group) {
+  DrillJudge judge_{{{"table", "tables"}, {"row", "rows"}, {"role", "roles", "outside --covers"}},
+                    {"table log"},
+                    [this](const ObjectDifference& group) {
                       return group.seen ? members_[group.seen->fingerprint] : std::vector<ObjectDifference>();
                     }};
   const ObjectDifference added_ = {{}, std::nullopt, ObjectValue{"new"}};
@@ -93,6 +95,30 @@ TEST_F(DrillJudgeTest, ABackupMayAddToALogAndDoWhatItLikesWithItsOwn) {
   EXPECT_EQ(BackUp([](DatabaseState* state) { (*state)[{"table", "", "own"}] = {}; }), "");
   EXPECT_EQ(BackUp([](DatabaseState* state) { state->erase({"table", "", "own"}); }), "");
   EXPECT_THAT(judge_.WrittenByCommand(), ElementsAre("table log", "table own"));
+}
+
+TEST_F(DrillJudgeTest, ALogExcusesNoMoreRowsThanTheBackupHasWritten) {
+  EXPECT_EQ(BackUp(RowsWith("log", added_)), "");
+  EXPECT_EQ(SentenceOf(RowsWith("log", added_)), "");
+  ObjectDifference two = added_;
+  two.more = 1;
+  EXPECT_THAT(SentenceOf(RowsWith("log", two)), HasSubstr("that it did not have"));
+}
+
+TEST_F(DrillJudgeTest, ANewPartOfAMemberIsNoNewObject) {
+  BackUp();
+  EXPECT_NE(SentenceOf(RowsWith("that is not listed", added_)), "");
+  EXPECT_EQ(BackUp(RowsWith("that is not listed", added_)), "backup.changes-data");
+}
+
+TEST_F(DrillJudgeTest, WhatLiesOutsideTheScopeCountsOnlyInTheOriginal) {
+  const ObjectId role = {"role", "", "app"};
+  const Change drop = [&role](DatabaseState* state) { state->erase(role); };
+  original_[role] = {};
+  BackUp();
+  EXPECT_EQ(SentenceOf(drop), "");
+  EXPECT_FALSE(Restore(drop).compared.contains("role"));
+  EXPECT_EQ(BackUp(drop), "backup.destroys-data");
 }
 
 TEST_F(DrillJudgeTest, TheCountsOfAGroupAreTrue) {

@@ -167,7 +167,11 @@ NOTES = f"""SELECT 'What was added to the built-in operator families was not com
 WHERE EXISTS (SELECT FROM pg_amop WHERE oid >= {FIRST_OWN} AND amopfamily < {FIRST_OWN})
    OR EXISTS (SELECT FROM pg_amproc WHERE oid >= {FIRST_OWN} AND amprocfamily < {FIRST_OWN})
 UNION ALL SELECT 'Whether subscriptions are enabled was not compared, since a dump restores them disabled.'
-WHERE EXISTS (SELECT FROM pg_subscription WHERE subenabled)"""
+WHERE EXISTS (SELECT FROM pg_subscription WHERE subenabled)
+UNION ALL SELECT format('What is in the database %I was not compared, since it allows no connections.', datname)
+FROM pg_database WHERE NOT datallowconn AND datname != 'template0'
+UNION ALL SELECT format('The extension %I is not at its default version, which is the one that a dump restores.', name)
+FROM pg_available_extensions WHERE installed_version != default_version"""
 
 
 def _sorted(array: str, element: str = "e::text") -> str:

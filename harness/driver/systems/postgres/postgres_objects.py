@@ -69,7 +69,7 @@ class Assembly:
             kind = PARTS.get(name, "owner" if name.endswith("owner") else "")
             if name.endswith("acl") and READ[entry.catalog].access:
                 if thing.kind != "index" and (text or not parent) and not (is_installed and entry.has_first_access):
-                    yield self._access_list(thing, parent, text)
+                    yield self._access_list(thing, parent, text, is_of_initdb)
             elif not kind:
                 own.append((name, text, parser))
             elif not parent and not is_installed:
@@ -86,11 +86,12 @@ class Assembly:
             one = pb.Objects.Object(DEFINITIONS[thing.kind], "", whole)
         yield self._with_value(one, own)
 
-    def _access_list(self, thing: Thing, parent: Thing | None, text: str) -> pb.Objects.Object:
-        if thing.kind != "column":
-            return pb.Objects.Object("access list", "", self._whole(thing), text)
-        table = self._whole(parent) if parent else f"table {thing.entry.scope}{self._place}"
-        return pb.Objects.Object("access list", f"for {thing.entry.name}", table, text)
+    def _access_list(self, thing: Thing, parent: Thing | None, text: str, is_of_initdb: bool) -> pb.Objects.Object:
+        if is_of_initdb:  # Such an object is not listed, and its access list is no new object.
+            table = f" of {thing.entry.scope}" * (thing.kind == "column")
+            name = f"for the {thing.kind} {thing.entry.name}{table}"
+            return pb.Objects.Object("access list", name, "schema pg_catalog" + self._place, text)
+        return pb.Objects.Object("access list", f"for {thing.entry.name}" * bool(parent), self._whole(parent or thing), text)
 
     def _whole(self, thing: Thing) -> str:
         return f"{thing.kind} {thing.entry.name}{self._place}"

@@ -182,8 +182,15 @@ class ReaderTest(ServerTest):
         for was, now in zip(original, [one for one in self.server.read() if one.is_group], strict=True):
             self.assertNotEqual(was.fingerprint, now.fingerprint)
             self.assertEqual(self.server.survey.rows.contrast(Contrast(was.fingerprint, now.fingerprint)).members, [])
-        self.server.restore(["CREATE UNLOGGED TABLE public.u (a serial)"])
+        self.server.restore(["CREATE UNLOGGED TABLE public.u (a int)"])
         self.assertEqual([one for one in self.server.read() if one.is_group], [])
+
+    def test_unlogged_rows_may_not_vanish_while_the_server_runs(self) -> None:
+        self.server.create("CREATE UNLOGGED TABLE u AS SELECT 1 AS a;")
+        original = self.server.read()
+        with contextlib.closing(self.server.connect()) as connection:
+            query(connection, "DELETE FROM u")
+        self.assertTrue(omissions.differences(original, self.server.read(), self.server.groups))
 
 
 class EveryOmissionTest(ServerTest):

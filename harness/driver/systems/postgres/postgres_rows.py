@@ -46,7 +46,8 @@ class RowReader:
         self._groups, self._keys = groups, keys
         self.layouts: dict[str, Rows] = {}  # of the listed tables, as they were read last
         self.notes: set[str] = set()
-        self._filled: dict[str, str] = {}  # Relation.files of the unlogged ones that were seen with content
+        # By the name and files of each unlogged one: the start of the server on which it was last seen with content.
+        self._filled: dict[tuple[str, str], object] = {}
         self._cycling: dict[tuple[str, str], int] = {}  # the first position of each such sequence, by its name and files
 
     def read(self, connection: Connection, place: str) -> Iterator[pb.Objects.Object]:
@@ -72,9 +73,12 @@ class RowReader:
     def _group(self, connection: Connection, relation: Relation, layout: Layout, copy: str) -> list[pb.Objects.Object]:
         with connection.cursor() as cursor:
             group = self._groups.read(layout, lambda file: cursor.copy_expert(copy, file))
-        if relation.is_unlogged and group:
-            self._filled.setdefault(layout.parent, relation.files)
-        elif relation.is_unlogged and self._filled.get(layout.parent) == relation.files:
+        if not relation.is_unlogged:
+            return group
+        start = value(connection, "SELECT pg_postmaster_start_time()")
+        if group:
+            self._filled[layout.parent, relation.files] = start
+        elif self._filled.get((layout.parent, relation.files), start) != start:
             self.notes.add(RESET_NOTE)
             return [pb.Objects.Object(layout.kind, "", layout.parent, "none", fingerprint=RESET, is_group=True)]
         return group

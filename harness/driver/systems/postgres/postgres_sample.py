@@ -190,10 +190,12 @@ class Sample:
         if self._covers == "server":
             return ""
         url = cluster.servers.url()
-        roles = run(["pg_dumpall", "--roles-only", "-E", "UTF8", "-d", url], deadline).replace("\nCREATE ROLE postgres;", "", 1)
+        shared = run(["pg_dumpall", "--globals-only", "-E", "UTF8", "-d", url], deadline).replace("\nCREATE ROLE postgres;", "", 1)
+        # The folders of tablespaces belong to the original, so the new server keeps its own in its data directory.
+        shared = re.sub(r"(?m)^(CREATE TABLESPACE .* LOCATION )'.*';$", r"SET allow_in_place_tablespaces = on; \1'';", shared)
         database = run(["pg_dump", "--schema-only", "--create", "--exclude-schema=*", "-E", "UTF8", "-d", url], deadline)
         schema = run(["pg_dump", "--schema-only", "-E", "UTF8", "-d", url], deadline) if self._covers == "rows" else ""
-        return "\n".join([roles, schema, *ABOUT_DATABASE.findall(database)])
+        return "\n".join([shared, schema, *ABOUT_DATABASE.findall(database)])
 
     def _make_mount_point(self, cluster: Cluster) -> str:
         """Returns the folder for the tablespace, if there is one. Several nodes on one machine would share it."""

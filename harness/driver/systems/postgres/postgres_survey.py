@@ -8,7 +8,6 @@ import psycopg2
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups
-from holdfast_sdk.sample import covered
 from postgres_catalogs import NOTES, OF_DATABASE, OF_SERVER, Reading
 from postgres_cluster import Connection, query, value
 from postgres_objects import Assembly
@@ -39,6 +38,8 @@ KINDS = [
     Kind("slot", "replication slots and progress", "server", "replication begins anew after a restore"),
     Kind("setting", "configuration files", "server", "a restored server gets those of the original"),
 ]
+# In a narrower scope these count only in the original. The owner of a database has the same kind as that of a table.
+KINDS_OF_SERVER = {kind.name for kind in KINDS if kind.covers == "server"}
 SETTINGS = {"search_path": "", "TimeZone": "UTC", "DateStyle": "ISO", "IntervalStyle": "postgres", "extra_float_digits": "3",
             "bytea_output": "hex", "client_encoding": "UTF8", "lc_monetary": "C", "quote_all_identifiers": "off", "jit": "off",
             "standard_conforming_strings": "on", "statement_timeout": "0", "synchronize_seqscans": "off", "role": "none"}
@@ -72,19 +73,20 @@ class Survey:
                 with contextlib.closing(connect(database)) as connection:
                     query(connection, LOCAL_SETTINGS.replace(" LOCAL", ""))
                     objects += self._read_database(connection, place)
+                    if not place:
+                        shared = self._assembly(connection, "", is_shared=True).objects("")
+                        objects += (one for one in shared if self._covers == "server" or one.kind in KINDS_OF_SERVER)
                     if self._covers == "server" and not place:
-                        objects += self._assembly(connection, "", is_shared=True).objects("")
                         databases += [(name, f" in the database {quoted}") for name, quoted in query(connection, OTHER_DATABASES)]
         except psycopg2.Error as error:
             is_damage = (error.pgcode or "")[:2] in ("XX", "58")
             raise (Refused if is_damage else Uncertain)(str(error)) from error
-        answer = covered(objects, KINDS, self._covers)
-        answer.notes = sorted(self._notes | self.rows.notes)
-        return answer
+        return pb.Objects(objects, sorted(self._notes | self.rows.notes))
 
     def _read_database(self, connection: Connection, place: str) -> list[pb.Objects.Object]:
         owner = self._owners.setdefault(place, value(connection, OWNER))
-        objects = [*self._assembly(connection, place).objects(owner), *self.rows.read(connection, place)]
+        objects = [*self._assembly(connection, place).objects(owner), pb.Objects.Object("schema", "pg_catalog" + place),
+                   *self.rows.read(connection, place)]
         self._notes.update(note for (note,) in query(connection, NOTES))
         if query(connection, HAS_AMCHECK):
             query(connection, CHECK_INDEXES)

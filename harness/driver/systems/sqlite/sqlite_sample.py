@@ -8,9 +8,8 @@ from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
-from holdfast_sdk.sample import covered
 from sqlite_shell import Damaged, Database, Rejected
-from sqlite_survey import KINDS, Survey
+from sqlite_survey import Survey
 
 INFINITY = pb.Description.Hazard(
     "sqlite-dump-infinity", "no such column: Inf",
@@ -90,7 +89,7 @@ class Sample:
         try:
             with database.connection(deadline) as shell:
                 shell.run(f".timeout {LOCK_MS}", deadline)
-                return covered(self._survey.read(shell, deadline), KINDS, self._covers)
+                return pb.Objects(list(self._survey.read(shell, deadline)))
         except (Damaged, Rejected) as error:
             raise Refused(f"the database is damaged: {error}") from error
 

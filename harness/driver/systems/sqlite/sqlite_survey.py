@@ -74,7 +74,9 @@ class Survey:
         self.first_schema: list[str] | None = None
 
     def read(self, shell: Shell, deadline: float) -> Iterator[Object]:
-        if (complaints := shell.run("PRAGMA integrity_check(2);", deadline)) != ["ok"]:
+        # A row that breaks a CHECK is no damage: an application may store it, and it is compared like any other.
+        check = "PRAGMA ignore_check_constraints = on; PRAGMA integrity_check(2); PRAGMA ignore_check_constraints = off;"
+        if (complaints := shell.run(check, deadline)) != ["ok"]:
             raise Damaged(" ".join(complaints))
         schema = [entry for entry in map(json.loads, shell.run(OBJECTS, deadline)) if entry[1] not in EXCLUDED_NAMES]
         if self.first_schema is None:
@@ -103,8 +105,8 @@ class Survey:
         module = words[words.index("using") + 1].strip("\"'`[]") if words[1] == "virtual" else ""
         is_text_search = module in ("fts3", "fts4", "fts5")
         index = [Object("index", "", f"table {table}", self._index(shell, table, module, deadline))] if module else []
-        # A table that only indexes texts stored elsewhere has no rows to show.
-        if is_text_search and re.search(r"content = (''|\"\")", " ".join(words)):
+        # A table that only indexes texts stored elsewhere has no rows to show, and those of dbstat are the pages of the file.
+        if module == "dbstat" or is_text_search and re.search(r"content = (''|\"\")", " ".join(words)):
             return index
         layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
         return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]

@@ -69,9 +69,7 @@ def _attributes(fields: dict[str, Any]) -> list[str]:
 
 
 def _parts_of_stream(stream: dict[str, Any], whole: str) -> Iterator[Object]:
-    groups = [as_map(group) for group in stream["groups"]]
-    stream["groups"] = [group["name"] for group in groups]
-    for group in groups:
+    for group in map(as_map, stream.pop("groups")):
         lines = [f"consumer {quoted(as_map(consumer)['name'])}" for consumer in group.pop("consumers")]
         lines += [f"pending {entry} for {quoted(consumer)}, delivered {times} times" for entry, consumer, _, times in group.pop("pending")]
         yield Object("consumer group", quoted(group.pop("name")), whole, "\n".join(_attributes(group) + lines))
@@ -81,9 +79,8 @@ def _parts_of_stream(stream: dict[str, Any], whole: str) -> Iterator[Object]:
 class Expiring(Layout):
     """What has expired may be missing. A restore may keep the moment at which it expires, or count the time to live anew."""
 
-    def __init__(self, kind: str, are_lives_compared: bool) -> None:
+    def __init__(self, kind: str) -> None:
         super().__init__(kind, "")
-        self._are_lives_compared = are_lives_compared
         self._began = time.time()
 
     @staticmethod
@@ -94,8 +91,8 @@ class Expiring(Layout):
         key, end, value = line.split(b"\t")
         kind, name, parent = json.loads(key)
         one = Object(kind, name, parent, json.loads(value))
-        if float(end) != NEVER:
-            one.value = f"{one.value}\nuntil {time.strftime('%Y-%m-%d %H:%M:%S', time.gmtime(float(end)))} UTC".lstrip()
+        if one.kind == "time to live":
+            one.value = time.strftime("until %Y-%m-%d %H:%M:%S UTC", time.gmtime(float(end)))
         return one
 
     def is_equal(self, expected: bytes | None, seen: bytes | None) -> bool:
@@ -105,10 +102,8 @@ class Expiring(Layout):
         if seen is None:
             return float(end) - ROUNDING_S <= time.time()
         _, seen_end, seen_value = seen.split(b"\t")
-        if self.kind == "time to live":
-            return -ROUNDING_S <= float(seen_end) - float(end) <= time.time() - self._began + ROUNDING_S
-        # The other group tells of a time to live that is lost or changed. One that is new makes the key differ.
-        return value == seen_value and not (self._are_lives_compared and float(end) == NEVER != float(seen_end))
+        is_in_time = -ROUNDING_S <= float(seen_end) - float(end) <= time.time() - self._began + ROUNDING_S
+        return value == seen_value and (is_in_time or self.kind != "time to live")
 
 
 class Survey:
@@ -116,7 +111,7 @@ class Survey:
 
     def __init__(self, groups: Groups, own_keys: re.Pattern[str], kinds: set[str]) -> None:
         self._groups, self._own_keys, self._kinds = groups, own_keys, kinds
-        self._values, self._lives = (Expiring(kind, "time to live" in kinds) for kind in ("string", "time to live"))
+        self._values, self._lives = Expiring("string"), Expiring("time to live")
 
     def read_keys(self, databases: Iterator[tuple[Connection, int]]) -> list[Object]:
         objects: list[Object] = []

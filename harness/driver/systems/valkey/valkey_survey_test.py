@@ -56,10 +56,6 @@ class SurveyTest(unittest.TestCase):
             with self.subTest(change):
                 self.assertEqual(self.differing(f"{STREAM}; {change}", STREAM), [kind])
 
-    def test_what_a_restore_adds_to_a_key_changes_that_key(self) -> None:
-        self.assertIn("string", self.differing("SET k v", "SET k v EX 3600"))
-        self.assertIn("state", self.differing(STREAM, STREAM + "; XGROUP CREATE s more 0"))
-
     def test_each_exclusion_names_a_field(self) -> None:
         self.fingerprints(STREAM)
         fields = set(re.findall(r"[\w-]+", str(self.connection.call("XINFO", "STREAM", "s", "FULL"))))
