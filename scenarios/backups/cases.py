@@ -114,6 +114,8 @@ REDIS = 'redis-cli -e -h "$HOLDFAST_HOST" -p "$HOLDFAST_PORT"'
 RDB_FETCH = f'{REDIS} --rdb "$HOLDFAST_BACKUP/dump.rdb"'
 RDB_COPY = 'cp "$HOLDFAST_DIR/dump.rdb" "$HOLDFAST_BACKUP"'
 RDB_CHECK = 'redis-check-rdb "$HOLDFAST_BACKUP/dump.rdb" >/dev/null'
+# redis-cli exits with 0 if it can't cut the end marker off, which redis-check-rdb does not notice.
+RDB_ENDS = """[ "$(tail -c 9 "$HOLDFAST_BACKUP/dump.rdb" | od -An -N1 -tu1)" -eq 255 ]"""
 AOF_CLEAR = STOP + '\ncd "$HOLDFAST_DIR"\nrm -rf appendonlydir dump.rdb'
 RDB_AS_AOF = AOF_CLEAR + """
 mkdir appendonlydir
@@ -181,7 +183,7 @@ RIGHT: list[Case] = [
             'gunzip <"${files[-1]}" | ' + f"sudo -u postgres {PSQL} -h localhost -p 5432 postgres")),
     Case("mongodb-dump-with-oplog", "mongodb", sh(MONGO_DUMP), sh(MONGO_LOAD + " --oplogReplay")),
     Case("mongodb-stopped-copy", "mongodb", sh(STOP, COPY_OUT, START), sh(COPY_BACK)),
-    Case("redis-fetched-rdb", "redis", sh(RDB_FETCH, RDB_CHECK), sh(RDB_AS_AOF)),
+    Case("redis-fetched-rdb", "redis", sh(RDB_FETCH, RDB_CHECK, RDB_ENDS), sh(RDB_AS_AOF)),
     Case("redis-bgsave", "redis", sh(BGSAVE_AND_WAIT, RDB_COPY, RDB_CHECK), sh(RDB_AS_AOF)),
     Case("etcd-snapshot", "etcd", sh(ETCD_SAVE), sh(CLEAR, ETCD_RESTORE + ETCD_DATA)),
 ]

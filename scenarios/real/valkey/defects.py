@@ -374,12 +374,33 @@ def delivery_count(control: bool) -> Outcome:
     return before, server("XPENDING s g - + 1")[0][3]
 
 
+def cli_marker_stays(control: bool) -> Outcome:
+    """strace makes ftruncate fail. In the control it only watches."""
+    server = Server()
+    server("SET key value")
+    fetched = server.directory / "fetched"
+    fault = [] if control else ["--inject=ftruncate:error=EIO"]
+    done = subprocess.run(["strace", "--trace=ftruncate", *fault, "redis-cli", "-p", str(server.port), "--rdb", fetched],
+                          capture_output=True, check=False)
+    if b"ftruncate(" not in done.stderr:
+        raise ConnectionError(done.stderr.decode(errors="replace"))
+    if done.returncode != 0:
+        return "redis-cli fails", "redis-cli fails"
+    server.kill()
+    fetched.replace(server.directory / "appendonlydir/appendonly.aof.1.base.rdb")
+    try:
+        server.start()
+    except ConnectionError:
+        return "value", "no start: " + server.log().splitlines()[-1]
+    return "value", server("GET key")
+
+
 DEFECTS = {show.__name__.replace("_", "-"): show for show in (
     half_multi, dual_channel_log, migration_database, migration_threads, migration_rewrite, early_waitaof,
     default_user_off, expired_field_returns, persisted_field_lost, dual_channel_fields, bitfield_overflow,
     idle_consumer, pending_deleted_entry, rewrite_after_failed_write, delivery_count, migration_swapdb, refused_psync,
     torn_cluster_file, half_multi_ext4, early_waitaof_ext4, hole_after_short_write, shutdown_after_timeout,
-    migration_msetex, migration_replica, migration_replica_crash, torn_older_log)}
+    migration_msetex, migration_replica, migration_replica_crash, torn_older_log, cli_marker_stays)}
 
 
 def main() -> int:
