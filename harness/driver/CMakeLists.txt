@@ -136,7 +136,7 @@ endforeach()
 holdfast_command_test(reader_of_mongodb LABELS server mongodb
   COMMAND sh -c "test -d \"$0\" || ! echo build/systems lacks mongodb || exit 77 && PATH=\"$0:$PATH\" exec python3 -B \"$1\""
           ${PROJECT_SOURCE_DIR}/build/systems/mongodb/bin ${CMAKE_CURRENT_SOURCE_DIR}/systems/mongodb/mongodb_reader_test.py)
-holdfast_command_test(reader_of_redis LABELS server redis COMMAND ${here}/systems/valkey/valkey_survey_test.py)
+holdfast_command_test(reader_of_redis LABELS server redis redis-8 COMMAND ${here}/systems/valkey/valkey_survey_test.py)
 foreach(labels mariadb mongodb "postgres;postgres-18" valkey)
   list(GET labels 0 system)
   holdfast_command_test(defects_needs_${system} LABELS unit ${labels} COMMAND ${scripts_test} Needs.test_${system})

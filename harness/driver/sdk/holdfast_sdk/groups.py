@@ -37,6 +37,8 @@ def readable(value: bytes) -> str:
 class Layout:
     """Says what the lines of a group mean. They are passed without their ends."""
 
+    may_repeat_lines = False  # A line that comes twice is then one member.
+
     def __init__(self, kind: str, parent: str) -> None:
         self.kind, self.parent = kind, parent
 
@@ -135,7 +137,7 @@ class Groups:
         files = [str(self._folder / fingerprint) if fingerprint else os.devnull for fingerprint in (call.expected, call.seen)]
         keyed = self._folder / "keyed"
         for file in set(files) - {os.devnull}:
-            self._run([*_SORT, "-o", file, file])
+            self._run([*_SORT, *["--unique"] * old.may_repeat_lines, "-o", file, file])
         with keyed.open("wb") as output:
             for side, layout, hidden in ((b"0", old, "-23"), (b"1", new, "-13")):
                 self._run(["comm", hidden, *files], self._folder / "only")

@@ -19,6 +19,7 @@ from typing import Any
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import brief
 from holdfast_sdk.grammar import Grammar
+from valkey_keys import READS, canonical
 from valkey_nodes import Command, as_map, slot_of
 from valkey_settings import DATABASES, Settings
 
@@ -92,9 +93,8 @@ IN_SCRIPT = "return redis.pcall(unpack(ARGV))"
 
 # Returns {database, key, type, end of life, value, extra} for the keys that begin with KEYS[1] in the databases ARGV.
 # A stream comes as JSON, since it is nested too deeply for hiredis.
-READ_KEYS = """
-local reads = {string = {'GET'}, list = {'LRANGE', 0, -1}, set = {'SMEMBERS'}, hash = {'HGETALL'},
-               zset = {'ZRANGE', 0, -1, 'WITHSCORES'}, array = {'ARSCAN', 0, 1000000}}
+LUA_READS = ", ".join(f"{kind} = {{{', '.join(repr(str(word)) for word in words)}}}" for kind, words in READS.items())
+READ_KEYS = f"\nlocal reads = {{{LUA_READS}}}" + """
 local found = {}
 for _, database in ipairs(ARGV) do
   redis.call('SELECT', database)
@@ -167,12 +167,8 @@ class Space:
             fields = [[field, held] + ([] if end_ms == -1 else [end_ms])
                       for field, held, end_ms in zip(value[::2], value[1::2], extra) if not ends_soon(end_ms)]
             return {kind: sorted(fields, reverse=True)} if fields else {}
-        if kind == "zset":  # The text of a score depends on the encoding, and so does the sign of a zero.
-            return {kind: [[member, float(score) + 0.0] for member, score in zip(value[::2], value[1::2])]}
-        if kind == "string" and value.startswith("HYLL"):  # Bytes 8 to 15 cache the last count.
-            held = value.encode(errors="surrogateescape")
-            return {"hyperloglog": (held[:8] + held[16:]).hex()}
-        return {kind: sorted(value) if kind == "set" else [extra, value] if kind == "array" else value}
+        held = [extra, value] if kind == "array" else canonical(kind, value)
+        return {held[0]: held[1]} if kind == "string" and isinstance(held, list) else {kind: held}
 
     def stream_parts(self, stream: dict[str, Any]) -> dict[str, Any]:
         """Leaves out the times of deliveries, which each node takes from its own clock."""

@@ -104,25 +104,37 @@ class Connection:
 
     def exchange(self, request: bytes, count: int, pieces: int = 1) -> list[Any]:
         """A request in several pieces arrives as over a slow link, so that faults meet the server at work."""
+        size = len(request) // pieces + 1
+        for begin in range(0, len(request), size):
+            if begin:
+                time.sleep(PIECE_GAP_S)
+            self.send(request[begin:begin + size])
+        return self.receive(count)
+
+    def send(self, request: bytes) -> None:
+        with self._closing_on_errors():
+            self.socket.sendall(request)
+
+    def receive(self, count: int, is_text: bool = True) -> list[Any]:
         replies: list[Any] = []
-        try:
-            self.socket.settimeout(time_left(self.deadline))
-            size = len(request) // pieces + 1
-            for begin in range(0, len(request), size):
-                if begin:
-                    time.sleep(PIECE_GAP_S)
-                self.socket.sendall(request[begin:begin + size])
+        with self._closing_on_errors():
             while len(replies) < count:
                 received = self.socket.recv(1 << 16)
                 if not received:
                     raise ConnectionError("the server has closed the connection")
                 self.reader.feed(received)
-                while (reply := self.reader.gets()) is not False:
+                while (reply := self.reader.gets(is_text)) is not False:
                     replies.append(reply)
+        return replies
+
+    @contextlib.contextmanager
+    def _closing_on_errors(self) -> Iterator[None]:
+        try:
+            self.socket.settimeout(time_left(self.deadline))
+            yield
         except (OSError, hiredis.ProtocolError) as error:
             self.socket.close()
             raise Uncertain(f"node {self.n}: {error}") from error
-        return replies
 
     def pipeline(self, *commands: Command) -> Any:
         """Returns the reply to the last command."""

@@ -13,13 +13,14 @@ from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import poll
 from holdfast_sdk.sample import covered, kinds_within
+from valkey_keys import read_of
 from valkey_nodes import Command, Connection, ErrorReply, Nodes, is_refusal
 from valkey_settings import USER
-from valkey_survey import KINDS, Survey, quoted, read_definitions, read_of, text_of
+from valkey_survey import KINDS, Survey, quoted, read_definitions, text_of
 
 Object = pb.Objects.Object
 TTL_S = 30 * 86_400
-OWN_KEYS = re.compile(r"\{(shop|n|[a-g]|item\d+)\}")
+OWN_KEYS = re.compile(rb"\{(shop|n|[a-g]|item\d+)\}")
 BINARY = bytes(range(256)).decode(errors="surrogateescape")
 # Each key has a hash tag. Transactions use the keys with the tag `shop`.
 KEYS: list[Command] = [

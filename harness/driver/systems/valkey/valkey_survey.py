@@ -1,28 +1,28 @@
 """Reads everything that the servers hold, for the comparison of an original with what a user's commands have restored.
 
-The keys that Holdfast writes are listed. All others are one group, and all times to live another. A line of either has the
-kind, name and parent of an object, the moment at which it expires, and its value.
+The keys that Holdfast writes are listed. All others are one group, and all times to live another.
 """
 from __future__ import annotations
 
+import ast
 import json
-import math
 import re
 import time
 from collections.abc import Iterator
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, NamedTuple
 
-from holdfast_sdk import Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import brief
 from holdfast_sdk.groups import Groups, Layout
-from valkey_nodes import Command, Connection, ErrorReply, as_map, encode
+from valkey_keys import GONE, NEVER, READS, Page, canonical, pages
+from valkey_nodes import Connection, as_map
 
 Kind = pb.Description.ObjectKind
 Object = pb.Objects.Object
 KINDS = [
     Kind("string", "strings", "rows"), Kind("hash", "hashes", "rows"), Kind("field", "hashes", "rows"), Kind("list", "lists", "rows"),
     Kind("set", "sets", "rows"), Kind("zset", "sorted sets", "rows"), Kind("stream", "streams", "rows"),
+    Kind("array", "arrays", "rows"),
     Kind("time to live", "times to live", "database"), Kind("consumer group", "consumer groups", "database"),
     Kind("state", "consumer groups", "database"), Kind("library", "functions", "database"), Kind("key", "other databases", "server"),
     Kind("user", "users and passwords", "server"), Kind("module key", "names of the keys of modules", "rows"),
@@ -37,12 +37,19 @@ EXCLUDED = {
     "It follows from what is compared.": "length pel-count",
 }
 EXCLUDED_NAMES = frozenset(" ".join(EXCLUDED.values()).split())
-READS: dict[str, Command] = {"string": ["GET"], "hash": ["HGETALL"], "list": ["LRANGE", 0, -1], "set": ["SMEMBERS"],
-                             "zset": ["ZRANGE", 0, -1, "WITHSCORES"]}
-KEYS_AT_ONCE = 500
 ROUNDING_S = 2  # A script may save a time to live in whole seconds.
 LASTING_S = 10 * 86_400  # A key that expires sooner is none of Holdfast's.
-NEVER = math.inf
+# The key, its database and its type; the kind and name of the part; when that expires, and its value.
+LINE = b"%r\t%d\t%b\t%b\t%b\t%d\t%r\n"
+
+
+class Part(NamedTuple):
+    """An object of a key."""
+
+    kind: str  # Empty: the key itself.
+    name: str
+    end_ms: int
+    value: Any = ""
 
 
 def quoted(key: str) -> str:
@@ -50,66 +57,94 @@ def quoted(key: str) -> str:
 
 
 def text_of(kind: str, held: Any) -> str:
-    if kind == "zset":  # The text of a score depends on the encoding.
-        return brief([[member, float(score) + 0.0] for member, score in zip(held[::2], held[1::2])])
-    if kind == "string" and held.startswith("HYLL"):  # Bytes 8 to 15 cache the last count.
-        raw = held.encode(errors="surrogateescape")
-        return brief((raw[:8] + raw[16:]).hex())
-    return brief(sorted(as_map(held).items()) if kind == "hash" else sorted(held) if kind == "set" else held)
+    return brief(canonical(kind, held))
 
 
-def read_of(kind: str, key: str) -> Command:
-    if kind == "stream":
-        return "XINFO", "STREAM", key, "FULL", "COUNT", 0
-    return (READS[kind][0], key, *READS[kind][1:]) if kind in READS else ("TYPE", key)
+def _decoded(value: Any) -> Any:
+    if isinstance(value, (list, tuple)):
+        return [_decoded(one) for one in value]
+    return value.decode(errors="surrogateescape") if isinstance(value, bytes) else value
+
+
+def _object(key: bytes, database: int, kind: str, part: Part) -> Object:
+    name = quoted(_decoded(key)) + f" in database {database}" * bool(database)
+    whole = "key" if database else kind if kind in (*READS, "stream") else "module key"
+    if part.kind == "time to live":
+        text = time.strftime("until %Y-%m-%d %H:%M:%S UTC", time.gmtime(part.end_ms / 1000))
+    else:
+        text = brief(_decoded(part.value)) if part.kind in ("", "field") else part.value
+    return Object(part.kind, part.name, f"{whole} {name}", text) if part.kind else Object(whole, name, "", text)
 
 
 def _attributes(fields: dict[str, Any]) -> list[str]:
     return [f"{name}={brief(value)}" for name, value in fields.items() if name not in EXCLUDED_NAMES]
 
 
-def _parts_of_stream(stream: dict[str, Any], whole: str) -> Iterator[Object]:
+def _parts_of_stream(stream: dict[str, Any], end_ms: int) -> Iterator[Part]:
+    yield Part("", "", end_ms, stream.pop("entries"))
     for group in map(as_map, stream.pop("groups")):
         lines = [f"consumer {quoted(as_map(consumer)['name'])}" for consumer in group.pop("consumers")]
         lines += [f"pending {entry} for {quoted(consumer)}, delivered {times} times" for entry, consumer, _, times in group.pop("pending")]
-        yield Object("consumer group", quoted(group.pop("name")), whole, "\n".join(_attributes(group) + lines))
-    yield Object("state", "", whole, "\n".join(_attributes(stream)))
+        yield Part("consumer group", quoted(group.pop("name")), end_ms, "\n".join(_attributes(group) + lines))
+    yield Part("state", "", end_ms, "\n".join(_attributes(stream)))
+
+
+def _parts_of_hash(held: list[bytes], end_ms: int, field_ends_ms: list[int]) -> Iterator[Part]:
+    """A field with a time to live is a part of its own. A hash that has no other fields ends with the last of them."""
+    def earlier(field_end_ms: int) -> int:
+        return field_end_ms if end_ms == NEVER else min(end_ms, field_end_ms)
+
+    lasting: list[bytes] = []
+    for field, value, field_end_ms in zip(held[::2], held[1::2], field_ends_ms):
+        if field_end_ms == NEVER:
+            lasting += field, value
+        elif field_end_ms != GONE:
+            yield Part("field", quoted(_decoded(field)), earlier(field_end_ms), value)
+            yield Part("time to live", f"of the field {quoted(_decoded(field))}", earlier(field_end_ms))
+    yield Part("", "", end_ms if lasting else earlier(max(0, *field_ends_ms)), canonical("hash", lasting))
+
+
+def _parts(page: Page, i: int) -> Iterator[Part]:
+    held, end_ms = page.values[i], page.ends_ms[i]
+    if page.kind == "stream":
+        yield from _parts_of_stream(as_map(_decoded(held)), end_ms)
+    elif page.kind == "hash" and page.extras:
+        yield from _parts_of_hash(held, end_ms, page.extras[i])
+    else:
+        yield Part("", "", end_ms, [page.extras[i], held] if page.extras else canonical(page.kind, held))
 
 
 class Expiring(Layout):
     """What has expired may be missing. A restore may keep the moment at which it expires, or count the time to live anew."""
 
+    may_repeat_lines = True
+
     def __init__(self, kind: str) -> None:
         super().__init__(kind, "")
         self._began = time.time()
 
-    @staticmethod
-    def line(one: Object, end: float) -> bytes:
-        return f"{json.dumps([one.kind, one.name, one.parent])}\t{end}\t{json.dumps(one.value)}\n".encode()
+    def key(self, line: bytes) -> bytes:
+        return line.rsplit(b"\t", 2)[0]
 
     def member(self, line: bytes) -> Object:
-        key, end, value = line.split(b"\t")
-        kind, name, parent = json.loads(key)
-        one = Object(kind, name, parent, json.loads(value))
-        if one.kind == "time to live":
-            one.value = time.strftime("until %Y-%m-%d %H:%M:%S UTC", time.gmtime(float(end)))
-        return one
+        key, database, kind, part, name, end_ms, value = line.decode().split("\t")
+        return _object(ast.literal_eval(key), int(database), kind, Part(part, name, int(end_ms), ast.literal_eval(value)))
 
     def is_equal(self, expected: bytes | None, seen: bytes | None) -> bool:
         if expected is None:
             return False
-        _, end, value = expected.split(b"\t")
+        _, end_ms, value = expected.rsplit(b"\t", 2)
         if seen is None:
-            return float(end) - ROUNDING_S <= time.time()
-        _, seen_end, seen_value = seen.split(b"\t")
-        is_in_time = -ROUNDING_S <= float(seen_end) - float(end) <= time.time() - self._began + ROUNDING_S
+            return int(end_ms) != NEVER and int(end_ms) / 1000 - ROUNDING_S <= time.time()
+        _, seen_end_ms, seen_value = seen.rsplit(b"\t", 2)
+        is_in_time = -ROUNDING_S <= (int(seen_end_ms) - int(end_ms)) / 1000 <= time.time() - self._began + ROUNDING_S
         return value == seen_value and (is_in_time or self.kind != "time to live")
 
 
 class Survey:
     """It outlives the servers. Keys that `own_keys` matches are listed, and objects of other kinds than `kinds` are left out."""
 
-    def __init__(self, groups: Groups, own_keys: re.Pattern[str], kinds: set[str]) -> None:
+    def __init__(self, groups: Groups, own_keys: re.Pattern[bytes], kinds: set[str]) -> None:
         self._groups, self._own_keys, self._kinds = groups, own_keys, kinds
         self._values, self._lives = Expiring("string"), Expiring("time to live")
 
@@ -118,57 +153,34 @@ class Survey:
 
         def write(values: BinaryIO, lives: BinaryIO) -> None:
             for connection, database in databases:
-                for key, one, end in self._objects(connection, database):
-                    if one.kind == "time to live":
-                        lives.write(Expiring.line(one, end) * (one.kind in self._kinds))
-                    elif self._own_keys.match(key) and end - time.time() > LASTING_S:
-                        objects.append(one)
-                    elif one.kind in self._kinds:
-                        values.write(Expiring.line(one, end))
+                for page in pages(connection, database):
+                    if "time to live" in self._kinds:
+                        lives.write(b"".join([LINE % (key, database, page.kind.encode(), b"time to live", b"", end_ms, "")
+                                              for key, end_ms in zip(page.keys, page.ends_ms) if end_ms != NEVER]))
+                    objects.extend(self._write(page, database, values, lives))
 
         def write_both(lives: BinaryIO) -> None:
             objects.extend(self._groups.read(self._values, lambda values: write(values, lives)))
 
         return self._groups.read(self._lives, write_both) + objects
 
-    def _objects(self, connection: Connection, database: int) -> Iterator[tuple[str, Object, float]]:
-        """Yields each object with its key, and the moment at which it expires."""
-        has_field_lives = connection.call("COMMAND", "INFO", "HPEXPIRETIME") != [None]
-        names = connection.pipeline(("SELECT", database), ("KEYS", "*"))  # SCAN may return a key twice.
-        for begin in range(0, len(names), KEYS_AT_ONCE):
-            keys = names[begin:begin + KEYS_AT_ONCE]
-            kinds = connection.exchange(encode([("TYPE", key) for key in keys]), len(keys))
-            reads = [command for key, kind in zip(keys, kinds) for command in (read_of(kind, key), ("PEXPIRETIME", key))]
-            replies = connection.exchange(encode(reads), len(reads))
-            for key, kind, held, end_ms in zip(keys, kinds, replies[::2], replies[1::2]):
-                if end_ms == -2:
-                    continue  # It has expired meanwhile.
-                if error := next((reply for reply in (kind, held, end_ms) if isinstance(reply, ErrorReply)), None):
-                    raise Uncertain(str(error))
-                fields = held[::2] if kind == "hash" and has_field_lives else []
-                ends = connection.call("HPEXPIRETIME", key, "FIELDS", len(fields), *fields) if fields else []
-                name = f"{quoted(key)} in database {database}" if database else quoted(key)
-                whole = Object("key" if database else kind if kind in (*READS, "stream") else "module key", name)
-                yield from ((key, one, end) for one, end in self._of_key(whole, kind, held, NEVER if end_ms < 0 else end_ms / 1000, ends))
-
-    @staticmethod
-    def _of_key(whole: Object, kind: str, held: Any, end: float, field_ends_ms: list[int]) -> Iterator[tuple[Object, float]]:
-        parent = f"{whole.kind} {whole.name}"
-        if end != NEVER:
-            yield Object("time to live", "", parent), end
-        if kind == "stream":
-            stream = as_map(held)
-            held = stream.pop("entries")
-            yield from ((part, end) for part in _parts_of_stream(stream, parent))
-        if field_ends_ms:
-            fields = list(zip(held[::2], held[1::2], field_ends_ms))
-            for field, value, end_ms in (one for one in fields if one[2] >= 0):
-                yield Object("field", quoted(field), parent, brief(value)), min(end, end_ms / 1000)
-                yield Object("time to live", f"of the field {quoted(field)}", parent), min(end, end_ms / 1000)
-            held = [word for field, value, end_ms in fields if end_ms == -1 for word in (field, value)]
-            end = end if held else min(end, max(field_ends_ms) / 1000)
-        whole.value = text_of(kind, held)
-        yield whole, end
+    def _write(self, page: Page, database: int, values: BinaryIO, lives: BinaryIO) -> list[Object]:
+        """Writes the lines of a page, and returns the objects that are listed instead."""
+        kind = page.kind.encode()
+        if page.kind != "stream" and not page.extras and not any(map(self._own_keys.match, page.keys)):
+            values.write(b"".join([LINE % (key, database, kind, b"", b"", end_ms, canonical(page.kind, held))
+                                   for key, held, end_ms in zip(page.keys, page.values, page.ends_ms)]))
+            return []
+        objects = []
+        for i, key in enumerate(page.keys):
+            for part in _parts(page, i):
+                is_lasting = part.end_ms == NEVER or part.end_ms / 1000 - time.time() > LASTING_S
+                if part.kind != "time to live" and is_lasting and self._own_keys.match(key):
+                    objects.append(_object(key, database, page.kind, part))
+                elif not part.kind or part.kind in self._kinds:
+                    line = LINE % (key, database, kind, part.kind.encode(), part.name.encode(), part.end_ms, part.value)
+                    (lives if part.kind == "time to live" else values).write(line)
+        return objects
 
 
 def read_definitions(connection: Connection, place: str) -> Iterator[Object]:

@@ -15,6 +15,7 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "sdk"))
 from holdfast_sdk.groups import Groups  # noqa: E402
 from holdfast_sdk.messages import Contrast  # noqa: E402
 from holdfast_sdk.polling import eventually  # noqa: E402
+from valkey_keys import KEYS_PER_PAGE  # noqa: E402
 from valkey_nodes import Connection  # noqa: E402
 from valkey_settings import PASSWORD, USER  # noqa: E402
 from valkey_survey import EXCLUDED_NAMES, KINDS, Survey  # noqa: E402
@@ -23,21 +24,24 @@ HANG_S = 300
 STREAM = "XADD s 1-1 a b; XADD s 2-1 a c; XGROUP CREATE s g 0; XREADGROUP GROUP g worker STREAMS s >"
 
 
-@unittest.skipUnless(shutil.which("redis-server"), "Redis is not installed")
 class SurveyTest(unittest.TestCase):
+    program = "redis-server"
+
     def setUp(self) -> None:
+        if not shutil.which(self.program):
+            self.skipTest(f"{self.program} is not installed")
         folder = self.enterContext(tempfile.TemporaryDirectory())
         with socket.create_server(("127.0.0.1", 0)) as free:
             address = free.getsockname()
         server = self.enterContext(subprocess.Popen(
-            ["redis-server", "--bind", address[0], "--port", str(address[1]), "--user", USER, "on", f">{PASSWORD}", "~*", "+@all"],
+            [self.program, "--bind", address[0], "--port", str(address[1]), "--user", USER, "on", f">{PASSWORD}", "~*", "+@all"],
             cwd=folder, stdout=subprocess.DEVNULL))
         self.addCleanup(server.kill)
         deadline = time.time() + HANG_S
         self.connection = eventually(lambda: Connection(1, address, deadline), deadline)
         self.addCleanup(self.connection.socket.close)
         self.groups = Groups(folder)
-        self.survey = Survey(self.groups, re.compile("own"), {kind.name for kind in KINDS})
+        self.survey = Survey(self.groups, re.compile(b"own"), {kind.name for kind in KINDS})
 
     def fingerprints(self, commands: str) -> dict[str, str]:
         self.connection.pipeline(("FLUSHALL",), *map(str.split, commands.split("; ")))
@@ -70,6 +74,29 @@ class SurveyTest(unittest.TestCase):
     def test_only_what_has_expired_may_be_missing(self) -> None:
         self.assertEqual(self.differing("SET k v EX 1", "PING"), [])
         self.assertEqual(self.differing("SET k v EX 3600", "PING"), ["string", "time to live"])
+
+    def test_one_of_many_keys_of_mixed_types_is_found(self) -> None:
+        makes = ["SET k{} v", "HSET k{} a 1 b 2", "RPUSH k{} a b", "SADD k{} a b", "ZADD k{} inf a 1 b"]
+        for usual, change, kind in ((0, "APPEND k0 w", "string"), (1, "HSET k1 b 3", "hash"), (1, "LSET k2 1 c", "list"),
+                                    (3, "ZADD k4 2 b", "zset"), (4, "SREM k3 a", "set")):
+            commands = [makes[i % 5 if i < 50 else usual].format(i) for i in range(3 * KEYS_PER_PAGE)]
+            self.assertEqual(self.differing("; ".join(commands), "; ".join([*reversed(commands), change])), [kind])
+
+
+class Redis8Test(SurveyTest):
+    program = str(Path(__file__).resolve().parents[4] / "build/systems/redis-8/bin/redis-server")
+
+    def test_all_state_of_an_array_counts(self) -> None:
+        array = "ARINSERT a x; ARSET a 5000000000 y"
+        self.assertEqual(self.differing(array, array), [])
+        for other in ("ARINSERT a x; ARSET a 5000000000 z", "ARSET a 0 x; ARSET a 5000000000 y"):
+            self.assertEqual(self.differing(array, other), ["array"])
+
+    def test_fields_have_their_own_times_to_live(self) -> None:
+        fields = "HSET h a 1 b 2; HEXPIRE h {} FIELDS 1 a"
+        self.assertEqual(self.differing(fields.format(1), "HSET h b 2"), [])
+        self.assertEqual(self.differing(fields.format(3600), "HSET h b 2"), ["field", "time to live"])
+        self.assertEqual(self.differing(fields.format(3600), fields.format(60)), ["time to live"])
 
 
 if __name__ == "__main__":
