@@ -140,6 +140,7 @@ void EtcdDriver::Handle(const Request& request, const Context& context, Answer* 
     case Request::kCommit:
     case Request::kNative:
     case Request::kSurvey:
+    case Request::kContrast:
     case Request::kProvide:
       return AskSample(request, context, answer);
     case Request::kScript:
@@ -155,14 +156,21 @@ void EtcdDriver::Handle(const Request& request, const Context& context, Answer* 
 void EtcdDriver::AskSample(const Request& request, const Context& context, Answer* answer) const {
   std::unique_lock lock(mutex_);
   const Covers covers = covers_;
+  const std::shared_ptr<const KeyGroups> groups = groups_;
   lock.unlock();
   if (covers == covers_missing) return;
   if (request.has_provide()) return answer->set_outcome(Answer::ok);
+  if (request.has_contrast()) {
+    absl::StatusOr<Contrasted> members = groups->Compare(request.contrast());
+    if (!members.ok()) return Refuse(std::string(members.status().message()), answer);
+    *answer->mutable_contrast() = *std::move(members);
+    return answer->set_outcome(Answer::ok);
+  }
   SampleCall call(AddressOf(1), covers, context.deadline, answer);
   if (request.has_populate()) call.Populate();
   if (request.has_commit()) call.Commit(request.commit().number());
   if (request.has_native()) call.Change(request.native().seed());
-  if (request.has_survey()) call.Survey(&lease_terms_);
+  if (request.has_survey()) call.Survey(*groups);
 }
 
 EtcdDriver::Places EtcdDriver::places() const {
@@ -267,6 +275,8 @@ void EtcdDriver::DescribeNode(const Node& node, Answer* answer) {
   command->mutable_ready()->set_kind(NodeCommand::Ready::tcp);
   command->mutable_ready()->set_port(kClientPort);
   const std::lock_guard lock(mutex_);
+  const std::filesystem::path folder = places.at(node.n()).dir();
+  if (groups_ == nullptr) groups_ = std::make_shared<KeyGroups>(folder.parent_path() / "groups");
   places_ = std::move(places);
   covers_ = node.user_backup().covers();
 }

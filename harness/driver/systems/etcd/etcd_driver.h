@@ -55,10 +55,10 @@ class EtcdDriver final : public Driver {
   // Where a member serves clients; empty: there is no such node.
   std::string AddressOf(uint32_t node) const;
 
-  mutable LeaseTerms lease_terms_;
   mutable std::mutex mutex_;
   Places places_;  // as `node` or `restore` named them last
   Covers covers_ = covers_missing;
+  std::shared_ptr<const KeyGroups> groups_;  // They outlive the servers.
   std::map<uint32_t, std::shared_ptr<Connection>> sessions_;
   std::map<uint32_t, std::shared_ptr<MemberWatch>> watches_;
 };

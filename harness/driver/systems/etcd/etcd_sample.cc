@@ -1,36 +1,33 @@
 #include "harness/driver/systems/etcd/etcd_sample.h"
 
-#include <chrono>
-#include <functional>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "harness/driver/host/programs.h"
+#include "harness/driver/systems/etcd/etcd_key_pages.h"
 
 namespace holdfast::driver::etcd {
 namespace {
 
 constexpr int64_t kDayS = 86'400;
-// A lease of at most so long may end during a plan.
-constexpr int64_t kShortLeaseS = 600;
-// The server tells the rest of a lease in whole seconds.
-constexpr int64_t kRoundingS = 2;
 constexpr int64_t kSampleLease = 4711;
 constexpr uint32_t kOrdersKept = 10;
-constexpr int64_t kKeysPerPage = 500;
-constexpr size_t kValueBytesShown = 60;
+constexpr int64_t kKeysPerPage = 2000;
 constexpr int64_t kEtcdctlMsMax = 60'000;
 
-std::string QuotedBytes(const std::string& bytes) { return absl::StrCat("\"", absl::CHexEscape(bytes), "\""); }
-
-std::string ValueText(const std::string& value) {
-  if (value.size() <= kValueBytesShown) return QuotedBytes(value);
-  return absl::StrFormat("%s... (%d bytes, checksum %x)", QuotedBytes(value.substr(0, kValueBytesShown)), value.size(),
-                         std::hash<std::string>()(value));
+// Returns whether Commit may write the key.
+bool IsOfTransactions(absl::string_view key) {
+  const bool has_one_digit = absl::ConsumePrefix(&key, "/accounts/") || absl::ConsumePrefix(&key, "/totals/");
+  if (has_one_digit) return key.size() == 1;
+  uint32_t number = 0;
+  return key == "last order" || (absl::ConsumePrefix(&key, "/shop/orders/") && absl::SimpleAtoi(key, &number));
 }
 
 Objects::Object* AddObject(const std::string& kind, const std::string& name, const std::string& value,
@@ -50,13 +47,6 @@ etcdserverpb::PutRequest* AddPut(const std::string& key, const std::string& valu
 }
 
 }  // namespace
-
-int64_t LeaseTerms::Original(const std::string& key, int64_t granted_s) {
-  const std::lock_guard lock(mutex_);
-  const int64_t first = first_.try_emplace(key, granted_s).first->second;
-  const int64_t age = std::chrono::duration_cast<std::chrono::seconds>(Driver::Clock::now() - began_).count();
-  return granted_s <= first && granted_s >= first - age - kRoundingS ? first : granted_s;
-}
 
 void DescribeSample(Description* description) {
   const auto add = [description](const char* name, const char* plural, Covers covers, const char* why_not) {
@@ -109,11 +99,11 @@ void SampleCall::Commit(uint32_t number) {
   for (const std::string& key : {absl::StrCat("/accounts/", number % 8), absl::StrCat("/shop/orders/", number),
                                  absl::StrCat("/totals/", number % 2), std::string("last order")}) {
     AddPut(key, absl::StrCat(number), &request);
-    AddObject("key", QuotedBytes(key), ValueText(absl::StrCat(number)), &objects);
+    AddObject("key", KeyName(key), ValueText(absl::StrCat(number)), &objects);
   }
   const std::string gone = absl::StrCat("/shop/orders/", int64_t{number} - kOrdersKept);
   request.add_success()->mutable_request_delete_range()->set_key(gone);
-  AddObject("key", QuotedBytes(gone), "", &objects)->set_is_gone(true);
+  AddObject("key", KeyName(gone), "", &objects)->set_is_gone(true);
   if (Send(request)) *answer_->mutable_commit() = std::move(objects);
 }
 
@@ -132,51 +122,57 @@ void SampleCall::Change(uint32_t seed) {
                   : absl::StrFormat("etcdctl put %s %d --lease=%x", key, seed, choice == 1 ? kSampleLease : 0));
 }
 
-void SampleCall::Survey(LeaseTerms* terms) {
-  answer_->mutable_survey();
-  etcdserverpb::RangeRequest request;
-  request.set_key(std::string(1, '\0'));
-  request.set_range_end(std::string(1, '\0'));
-  request.set_limit(kKeysPerPage);
-  for (bool has_more = true; has_more;) {
-    grpc::ClientContext call;
-    call.set_deadline(deadline_);
-    etcdserverpb::RangeResponse page;
-    // A read that fails says nothing of the data, which `fail` would.
-    SetOutcome(connection_.kv->Range(&call, request, &page), /*writes=*/true, answer_);
-    if (answer_->outcome() != Answer::ok) return;
-    for (const etcdserverpb::KeyValue& row : page.kvs()) {
-      if (!SurveyKey(row, terms)) return;
-      request.set_key(row.key() + '\0');
-    }
-    has_more = page.more();
+void SampleCall::Survey(const KeyGroups& groups) {
+  Objects* const objects = answer_->mutable_survey();
+  KeyGroups::Writer keys(groups, "key");
+  KeyGroups::Writer leases(groups, "lease");
+  if (!SurveyKeys(&keys, &leases)) return;
+  absl::Status written = keys.Finish(objects);
+  written.Update(leases.Finish(objects));
+  if (!written.ok()) {
+    answer_->set_outcome(Answer::indeterminate);
+    answer_->set_reason(std::string(written.message()));
+  } else if (covers_ == server && SurveyAccounts("user")) {
+    SurveyAccounts("role");
   }
-  if (covers_ == server && SurveyAccounts("user")) SurveyAccounts("role");
 }
 
-bool SampleCall::SurveyKey(const etcdserverpb::KeyValue& row, LeaseTerms* terms) {
-  etcdserverpb::LeaseTimeToLiveResponse lease;
-  if (row.lease() != 0) {
+bool SampleCall::SurveyKeys(KeyGroups::Writer* keys, KeyGroups::Writer* leases) {
+  KeyPages pages(kKeysPerPage);
+  etcdserverpb::RangeResponse page;
+  do {
     grpc::ClientContext call;
     call.set_deadline(deadline_);
-    etcdserverpb::LeaseTimeToLiveRequest request;
-    request.set_id(row.lease());
-    SetOutcome(connection_.lease->LeaseTimeToLive(&call, request, &lease), /*writes=*/true, answer_);
+    // A read that fails says nothing of the data, which `fail` would.
+    SetOutcome(connection_.kv->Range(&call, pages.request(), &page), /*writes=*/true, answer_);
     if (answer_->outcome() != Answer::ok) return false;
-    if (terms->Original(row.key(), lease.grantedttl()) <= kShortLeaseS) {
-      if (answer_->survey().notes().empty()) {
-        answer_->mutable_survey()->add_notes(
-            "Keys with a lease of at most ten minutes were not compared, as it may end during a plan.");
-      }
-      return true;
+    std::map<int64_t, int64_t> terms_s = {{0, 0}};
+    for (const etcdserverpb::KeyValue& row : page.kvs()) {
+      if (!terms_s.contains(row.lease()) && !ReadTerm(row.lease(), &terms_s)) return false;
+      const int64_t term_s = terms_s.at(row.lease());
+      if (row.lease() != 0 && term_s == 0) continue;  // Its lease has just ended.
+      const bool is_listed = term_s == 0 && IsOfTransactions(row.key());
+      if (is_listed) AddObject("key", KeyName(row.key()), ValueText(row.value()), answer_->mutable_survey());
+      if (!is_listed) keys->Add({.key = row.key(), .value = row.value(), .term_s = term_s});
+      if (!is_listed && covers_ != rows) leases->Add({.key = row.key(), .value = "", .term_s = term_s});
     }
+  } while (pages.Advance(page));
+  return true;
+}
+
+bool SampleCall::ReadTerm(int64_t lease, std::map<int64_t, int64_t>* terms_s) {
+  grpc::ClientContext call;
+  call.set_deadline(deadline_);
+  etcdserverpb::LeaseTimeToLiveRequest request;
+  request.set_id(lease);
+  etcdserverpb::LeaseTimeToLiveResponse response;
+  SetOutcome(connection_.lease->LeaseTimeToLive(&call, request, &response), /*writes=*/true, answer_);
+  if (answer_->outcome() != Answer::ok) return false;
+  (*terms_s)[lease] = response.grantedttl();
+  if (response.grantedttl() <= kShortLeaseS && answer_->survey().notes().empty()) {
+    answer_->mutable_survey()->add_notes(
+        "A key with a lease of at most ten minutes was allowed to be missing, as the lease may end during a plan.");
   }
-  const std::string key = QuotedBytes(row.key());
-  AddObject("key", key, ValueText(row.value()), answer_->mutable_survey());
-  if (row.lease() == 0 || covers_ == rows) return true;
-  AddObject("lease", "", absl::StrCat("for ", terms->Original(row.key(), lease.grantedttl()), " s"),
-            answer_->mutable_survey())
-      ->set_parent("key " + key);
   return true;
 }
 
