@@ -42,7 +42,9 @@ class Calls {
     if (name == "verify-checksums") return Check(db_->VerifyChecksum());
     if (name == "set-db-options") return Check(db_->SetDBOptions(OptionsIn(words)));
     if (name == "drop") return db_.Drop(words.Take());
+    if (name == "outline") return PrintOutline("", out);
     const std::string family = words.Take();
+    if (name == "page") return PrintPage(db_.Get(family), words.Take(), out);
     name == "create" ? db_.Create(family, words.TakeIfAny()) : RunOnFamily(name, db_.Get(family), words);
   }
 
@@ -128,22 +130,11 @@ class Calls {
     Write(words, /*is_durable=*/true);
   }
 
-  // dump PREFIX prints the families, keys and prepared transactions that begin with it. Long values become digests.
-  void Dump(const std::string& prefix, std::ostream& out) const {
-    constexpr size_t kBytesShown = 40;
+  // outline prints all that `dump` does, but for the keys.
+  void PrintOutline(const std::string& prefix, std::ostream& out) const {
     for (const auto& entry : db_.families()) {
       if (entry.first.starts_with(prefix)) out << "family: " << Escaped(entry.first) << " = exists\n";
     }
-    Scan(prefix, [&out](const std::string& family, const rocksdb::Iterator& row) {
-      std::string value;
-      for (const rocksdb::WideColumn& column : row.columns()) {
-        value += (column.name().empty() ? "" : "|" + column.name().ToString() + ":") + column.value().ToString();
-      }
-      out << "row: " << Escaped(family) << ":" << Escaped(row.key().ToString()) << " = "
-          << Escaped(value.substr(0, kBytesShown));
-      if (value.size() > kBytesShown) out << "..." << value.size() << "/" << std::hash<std::string>()(value);
-      out << "\n";
-    });
     const std::lock_guard lock(prepared_mutex_);
     std::vector<rocksdb::Transaction*> prepared;
     if (db_.transactions() != nullptr) db_.transactions()->GetAllPreparedTransactions(&prepared);
@@ -151,6 +142,43 @@ class Calls {
     for (const rocksdb::Transaction* one : prepared) {
       if (one->GetName().starts_with(prefix)) out << "prepared: " << one->GetName() << " = exists\n";
     }
+  }
+
+  static std::string ValueOf(const rocksdb::Iterator& row) {
+    std::string value;
+    for (const rocksdb::WideColumn& column : row.columns()) {
+      if (!column.name().empty()) value += "|" + column.name().ToString() + ":";
+      value.append(column.value().data(), column.value().size());
+    }
+    return value;
+  }
+
+  // page FAMILY FIRST prints the keys from FIRST on with their values, a tab between them, for about a megabyte.
+  void PrintPage(const Family& family, const std::string& first, std::ostream& out) const {
+    constexpr size_t kPageBytes = 1 << 20;
+    rocksdb::ReadOptions options;
+    options.total_order_seek = true;
+    options.fill_cache = false;
+    const std::unique_ptr<rocksdb::Iterator> row(db_->NewIterator(options, family.get()));
+    std::string page;
+    for (row->Seek(first); row->Valid() && page.size() < kPageBytes; row->Next()) {
+      page.append(Escaped(row->key().ToString())).append("\t").append(Escaped(ValueOf(*row))).append("\n");
+    }
+    Check(row->status());
+    out << page;
+  }
+
+  // dump PREFIX prints the families, keys and prepared transactions that begin with it. Long values become digests.
+  void Dump(const std::string& prefix, std::ostream& out) const {
+    constexpr size_t kBytesShown = 40;
+    PrintOutline(prefix, out);
+    Scan(prefix, [&out](const std::string& family, const rocksdb::Iterator& row) {
+      const std::string value = ValueOf(row);
+      out << "row: " << Escaped(family) << ":" << Escaped(row.key().ToString()) << " = "
+          << Escaped(value.substr(0, kBytesShown));
+      if (value.size() > kBytesShown) out << "..." << value.size() << "/" << std::hash<std::string>()(value);
+      out << "\n";
+    });
   }
 
   // The name of a family with a dot says which keys it can have: "s1.a" has only keys that begin with "s1.".

@@ -7,12 +7,13 @@ import subprocess
 import tempfile
 import time
 import unittest
-from collections.abc import Callable
 
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import eventually
 from rocksdb_client import Connection, Content, Ended
+from rocksdb_sample import survey
 from rocksdb_settings import SERVER
 from rocksdb_spaces import Moments, Spaces
 
@@ -120,7 +121,7 @@ class Checks(unittest.TestCase):
 
 
 class Points(unittest.TestCase):
-    def serve(self, directory: str) -> Callable[[str], list[str]]:
+    def serve(self, directory: str) -> Connection:
         reserved = self.enterContext(socket.socket())
         reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         reserved.bind(("127.0.0.1", 0))
@@ -129,17 +130,27 @@ class Points(unittest.TestCase):
             [SERVER, f"--dir={directory}", "--host=127.0.0.1", f"--port={place.ports['client']}", "--backup=checkpoint"]))
         self.addCleanup(server.kill)
         deadline = time.time() + 600
-        return self.enterContext(eventually(lambda: Connection(place, deadline), deadline)).ask
+        return self.enterContext(eventually(lambda: Connection(place, deadline), deadline))
 
     def test_a_checkpoint_has_the_writes_of_early_points_only(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        ask = self.serve(folder)
+        ask = self.serve(folder).ask
         ask("write put default s.first 1")
         for point, key in (("DisableFileDeletions#1", "s.early"), ("EnableFileDeletions#1", "s.late")):
             self.assertEqual(ask(f"backup {folder}/copy {point}"), [point])
             ask(f"write put default {key} 1")
         self.assertEqual(ask(f"backup {folder}/copy end"), ["end"])
-        self.assertEqual(self.serve(folder + "/copy")("dump s."), ["row: default:s.early = 1", "row: default:s.first = 1"])
+        self.assertEqual(self.serve(folder + "/copy").ask("dump s."), ["row: default:s.early = 1", "row: default:s.first = 1"])
+
+    def test_a_survey_finds_one_changed_byte_among_several_pages(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        server, groups, fingerprints = self.serve(folder + "/db"), Groups(folder), []
+        for write in ("put default % v*2000000 " + " ".join(f"put default k{i} v*1000" for i in range(3000)),
+                      f"put default k2999 {'v' * 999}w"):
+            server.ask("write " + write)
+            fingerprints += [one.fingerprint for one in survey(server, groups).objects if one.is_group]
+        answer = groups.contrast(pb.Contrast(*fingerprints))
+        self.assertEqual((answer.expected, [one.seen and one.seen.name for one in answer.members]), (3001, ["k2999"]))
 
 
 if __name__ == "__main__":

@@ -15,8 +15,10 @@ import rocksdb_script
 from holdfast_sdk import Driver, Refused, Uncertain, require
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, in_range
+from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import eventually
 from holdfast_sdk.record import notes
+from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
 from holdfast_sdk.tools import run
 from rocksdb_backups import Backups, moments_of
@@ -45,6 +47,7 @@ class RocksDriver(Driver):
         super().__init__()
         self.installation = Installation()
         self.unchecked_restore: dict[str, Moments] | None = None
+        self.groups: Groups | None = None
 
     # --- The server.
     def describe(self, call: pb.Describe, deadline: float) -> Description:
@@ -67,6 +70,7 @@ class RocksDriver(Driver):
         self.servers, self.place, self.settings = call, call.cluster[0], self.installation.settings(call.tuning)
         if call.user_backup:  # A user's commands can then ask the server for a checkpoint.
             self.settings["backup"] = "checkpoint"
+            self.groups = self.groups or Groups(str(Path(self.place.dir).parent))
         self.repository = Path(self.place.dir).with_name("repository")
         self.uses_engine = self.settings["backup"].startswith("engine")
         known = self.spaces.prefixes() if call.restored and hasattr(self, "spaces") else []
@@ -174,7 +178,10 @@ class RocksDriver(Driver):
 
     def survey(self, call: pb.Survey, deadline: float) -> pb.Objects:
         with Connection(self.place, deadline) as server:
-            return rocksdb_sample.survey(server)
+            return rocksdb_sample.survey(server, required(self.groups))
+
+    def contrast(self, call: pb.Contrast, deadline: float) -> pb.Contrasted:
+        return required(self.groups).contrast(call)
 
     def provide(self, call: pb.Provide, deadline: float) -> None:
         """Every scope has the whole database."""

@@ -47,11 +47,20 @@ inline rocksdb::Status StatusOf(const std::function<void()>& work) {
 
 inline std::string Escaped(const std::string& bytes) {
   constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string word;
-  for (const unsigned char c : bytes) {
-    const bool is_plain = c > ' ' && c < 127 && c != '%' && c != '*';
-    word += is_plain ? std::string(1, c) : std::string{'%', kDigits[c / 16], kDigits[c % 16]};
+  std::string word(3 * bytes.size(), '%');
+  char* out = word.data();
+  // The server is built without optimization, where plain pointers are many times as fast as iterators.
+  for (const char* in = bytes.data(), *end = in + bytes.size(); in != end; ++in) {
+    const auto c = static_cast<unsigned char>(*in);
+    if (c > ' ' && c < 127 && c != '%' && c != '*') {
+      *out++ = *in;
+    } else {
+      out[1] = kDigits[c / 16];
+      out[2] = kDigits[c % 16];
+      out += 3;
+    }
   }
+  word.resize(out - word.data());
   return word.empty() ? "%" : word;
 }
 
