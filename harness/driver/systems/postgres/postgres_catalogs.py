@@ -96,8 +96,10 @@ OF_DATABASE = {
     "pg_foreign_table": _of_relation("ftrelid"),
     "pg_partitioned_table": _of_relation("partrelid"),
     "pg_inherits": _of_relation("inhrelid", label="(rank() OVER (PARTITION BY inhrelid ORDER BY inhseqno))::text", uses="inhseqno"),
-    # The server makes up the names of the foreign keys that it copies to partitions.
-    "pg_constraint": Catalog("constraint", where="contype != 'f' OR conparentid = 0", name="quote_ident(conname)",
+    # The server makes up the names of the foreign keys that it copies to partitions, and of most not-null constraints.
+    "pg_constraint": Catalog("constraint", where="contype != 'f' OR conparentid = 0",
+                             name="CASE WHEN contype = 'n' AND (conname ~ '_not_null[0-9]*$' OR coninhcount > 0) "
+                                  "THEN pg_get_constraintdef(t.oid) ELSE quote_ident(conname) END",
                              parent="CASE conrelid WHEN 0 THEN 'pg_type' ELSE 'pg_class' END::regclass, greatest(conrelid, contypid)",
                              uses="conname connamespace conrelid contypid"),
     "pg_trigger": _in_relation("trigger", "tgrelid", "tgname", "NOT tgisinternal"),
@@ -162,6 +164,11 @@ OF_SERVER = {
     "pg_shseclabel": _remark("security label", "0", "' of ' || provider"),
 }
 READ = OF_DATABASE | OF_SERVER
+# With these, the server shows definitions and values in the same way whatever a restore has set.
+SETTINGS = {"search_path": "", "TimeZone": "UTC", "DateStyle": "ISO", "IntervalStyle": "postgres", "extra_float_digits": "3",
+            "bytea_output": "hex", "client_encoding": "UTF8", "lc_monetary": "C", "quote_all_identifiers": "off", "jit": "off",
+            "standard_conforming_strings": "on", "statement_timeout": "0", "synchronize_seqscans": "off", "role": "none"}
+LOCAL_SETTINGS = "; ".join(f"SET LOCAL {name} = '{text}'" for name, text in SETTINGS.items())
 # A query for sentences about rows that are left out above, and that a user could miss.
 NOTES = f"""SELECT 'What was added to the built-in operator families was not compared, since pg_dump never keeps it.'
 WHERE EXISTS (SELECT FROM pg_amop WHERE oid >= {FIRST_OWN} AND amopfamily < {FIRST_OWN})
@@ -209,6 +216,8 @@ SHOWN_AS = {
     "pg_constraint": {
         "definition": "pg_get_constraintdef(t.oid)",
         "connoinherit": "CASE WHEN contype IN ('c', 'n') THEN nullif(connoinherit, false) END",  # Of others it tells how they were made.
+        # In a partition, one that the parent has too can't be dropped, and stays after a DETACH, whoever had it first.
+        "conislocal": "nullif(conislocal AND (coninhcount = 0 OR conrelid IN (SELECT oid FROM pg_class WHERE NOT relispartition)), false)",
         "confdelsetcols": _sorted("confdelsetcols", _column_name("conrelid")),
     },
     "pg_trigger": {"definition": "CASE tgparentid WHEN 0 THEN pg_get_triggerdef(t.oid) END"},
@@ -290,9 +299,13 @@ class Entry(NamedTuple):
 
 
 class Reading:
-    """The query for some catalogs of one version of the server. Each row of its result is an Entry."""
+    """The query for some catalogs of one version of the server. Each row of its result is an Entry.
 
-    def __init__(self, connection: Connection, catalogs: dict[str, Catalog]) -> None:
+    `only` is a subquery for the catalogs and numbers of the objects that are read. Other objects may then change meanwhile.
+    """
+
+    def __init__(self, connection: Connection, catalogs: dict[str, Catalog], only: str = "") -> None:
+        self._only = only
         self.columns = [Column(*row) for row in query(connection, COLUMNS)]
         self.unread = sorted({column.catalog for column in self.columns} - set(READ) - EXCLUDED_NAMES)
         self.attributes: dict[str, dict[str, str]] = {}  # the type of each, by catalog and name
@@ -316,6 +329,8 @@ class Reading:
             is_as_made = f"""({access} IS NULL OR (SELECT first @> {access} AND first <@ {access} FROM coalesce((SELECT initprivs
               FROM pg_init_privs WHERE (objoid, classoid, objsubid) = (o.number, o.class, o.part)), acldefault({catalog.access})) first))"""
             is_wanted += f" OR NOT {is_as_made}"
+        if self._only:
+            is_wanted = f"(o.class, o.number) IN ({self._only})"
         return f"""SELECT '{name}', concat_ws(' ', o.class, o.number, o.part), p.class || ' ' || nullif(p.number, 0) || ' 0',
             o.number < {FIRST_OWN}, {is_as_made}, coalesce({catalog.name}, {identity('o.class', 'o.number', 'o.part')}), {catalog.label},
             nullif({SCOPES.get(name, '0')}, 0)::regclass::text, ARRAY[{', '.join(f'({text})::text' for text in texts.values())}]::text[]

@@ -21,58 +21,12 @@ from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows
 from postgres_cluster import Cluster, Connection, query, value
+from postgres_definitions import read_definitions
 from postgres_servers import MAJOR
 
 DAMAGE_CODES = ("XX001", "XX002", "58P01")  # data_corrupted, index_corrupted, undefined_file
 EMPTY = "0 rows"
-DEFINITIONS = """
-WITH n AS (SELECT oid, nspname FROM pg_namespace WHERE nspname ~ ('^s' || %(space)s || '$')),
-r AS (SELECT c.*, c.oid::regclass::text AS name FROM pg_class c JOIN n ON n.oid = relnamespace)
-SELECT 'relation: ' || name, concat_ws(' ', 'kind', relkind, 'persistence', relpersistence, 'identity', relreplident,
-    'security', relrowsecurity, relforcerowsecurity, 'owner', relowner::regrole, reloptions,
-    (SELECT array_agg(a::text ORDER BY a::text) FROM unnest(relacl) a WHERE a::text !~ ('^' || relowner::regrole)),
-    (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace), pg_get_expr(relpartbound, oid),
-    pg_get_partkeydef(oid), CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(oid) END,
-    (SELECT array_agg(inhparent::regclass ORDER BY inhseqno) FROM pg_inherits WHERE inhrelid = r.oid),
-    (SELECT (seqtypid::regtype, seqincrement, seqmax, seqcache)::text FROM pg_sequence WHERE seqrelid = r.oid))
-  FROM r WHERE relkind NOT IN ('i', 'I')
-UNION ALL SELECT 'column: ' || name || '.' || attname, concat_ws(' ', format_type(atttypid, atttypmod),
-    CASE WHEN attnotnull THEN 'not null' END, 'identity ' || nullif(attidentity::text, ''),
-    'generated ' || nullif(attgenerated::text, ''), 'default ' || pg_get_expr(adbin, adrelid),
-    'storage', attstorage, 'compression ' || nullif(attcompression::text, ''), 'statistics ' || attstattarget,
-    nullif(attcollation, 0)::regcollation, attacl,
-    -- PostgreSQL 17.12 stamps each column with a number that a dump does not keep.
-    (SELECT array_agg(option) FROM unnest(attoptions) option WHERE option !~ '^pg_attver='))
-  FROM r JOIN pg_attribute ON attrelid = r.oid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
-  WHERE attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'p', 'c')
-UNION ALL SELECT 'index: ' || name, concat_ws(' ', pg_get_indexdef(oid), 'clustered', indisclustered,
-    'identity', indisreplident, (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace))
-  FROM r JOIN pg_index ON indexrelid = oid WHERE indisvalid OR relkind = 'I'
-UNION ALL SELECT 'constraints: ' || coalesce(nullif(conrelid, 0)::regclass::text, contypid::regtype::text),
-    string_agg(text, ', ' ORDER BY text)
-  FROM pg_constraint c JOIN n ON n.oid = connamespace,
-    concat(CASE WHEN contype <> 'n' THEN conname || ' ' END, pg_get_constraintdef(c.oid)) text
-  WHERE contype <> 'f' OR conparentid = 0 GROUP BY 1
-UNION ALL SELECT 'trigger: ' || name || '.' || tgname, concat(pg_get_triggerdef(t.oid), ' enabled ', tgenabled)
-  FROM r JOIN pg_trigger t ON tgrelid = r.oid WHERE NOT tgisinternal
-UNION ALL SELECT 'policy: ' || name || '.' || polname,
-    concat_ws(' ', polcmd, polpermissive, pg_get_expr(polqual, r.oid))
-  FROM r JOIN pg_policy ON polrelid = r.oid
-UNION ALL SELECT 'rule: ' || name || '.' || rulename, concat(pg_get_ruledef(w.oid), ' enabled ', ev_enabled)
-  FROM r JOIN pg_rewrite w ON ev_class = r.oid WHERE rulename <> '_RETURN'
-UNION ALL SELECT 'statistics: ' || nspname || '.' || stxname, concat_ws(' ', stxrelid::regclass, stxkind, stxstattarget)
-  FROM n JOIN pg_statistic_ext ON stxnamespace = n.oid
-UNION ALL SELECT 'function: ' || p.oid::regprocedure, pg_get_functiondef(p.oid)
-  FROM n JOIN pg_proc p ON pronamespace = n.oid WHERE p.oid >= 16384
-UNION ALL SELECT 'type: ' || t.oid::regtype, concat_ws(' ', typtype, typnotnull, typdefault,
-    (SELECT array_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
-  FROM n JOIN pg_type t ON typnamespace = n.oid WHERE typtype IN ('e', 'd')
-UNION ALL SELECT 'comment: ' || (pg_identify_object(classoid, objoid, objsubid)).identity, description
-  FROM pg_description WHERE objoid >= 16384 AND description ~ ('^s' || %(space)s || ' ')
-UNION ALL SELECT 'large object: ' || oid, md5(lo_get(oid))
-  FROM pg_largeobject_metadata WHERE oid::text ~ ('^' || %(space)s || '...$')
-UNION ALL SELECT 'prepared transaction: ' || gid, '' FROM pg_prepared_xacts WHERE gid ~ ('_s' || %(space)s || '$')
-"""
+PREPARED = "SELECT gid FROM pg_prepared_xacts WHERE gid ~ ('_s' || %(space)s || '$')"
 TABLES = """
 SELECT c.oid::regclass::text, relpersistence = 'p' AND relkind = 'r',
   (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attname) FROM pg_attribute
@@ -148,7 +102,8 @@ class Content:
     def read_database(self, connection: Connection, prefix: str = "") -> Content:
         tables = []
         with self._noting_damage(prefix + "pg_catalog"):
-            for key, text in query(connection, DEFINITIONS, self._space):
+            prepared = {f"prepared transaction: {name}": "" for (name,) in query(connection, PREPARED, self._space)}
+            for key, text in (read_definitions(connection, self._space["space"]) | prepared).items():
                 self.things[key.replace(": ", ": " + prefix, 1)] = text
             tables = [Table(*row) for row in query(connection, TABLES, self._space)]
         for table in tables:

@@ -4,7 +4,8 @@ from __future__ import annotations
 import dataclasses
 import hashlib
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
 from holdfast_sdk import messages as pb
 from postgres_catalogs import OF_SERVER, READ, Entry, Reading
@@ -28,25 +29,31 @@ class Thing:
         return next((text for line, text, _ in self.lines if line == name), None)
 
 
+def things_of(reading: Reading, rows: list[Any], parser_of: Callable[[Entry, str], Parser | None] = lambda *_: None) -> dict[str, Thing]:
+    """Returns the objects that the rows of the reading's query are about, by their addresses."""
+    things: dict[str, Thing] = {}
+    entries = map(Entry._make, rows)
+    for entry in sorted(entries, key=lambda one: (not READ[one.catalog].kind, one.catalog, one.label.zfill(9), str(one.values))):
+        values = {name: text for name, text in zip(reading.attributes[entry.catalog], entry.values) if text is not None}
+        if kind := READ[entry.catalog].kind:
+            kind = RELATIONS.get(values["relkind"], "table") if kind == "relation" else kind
+            things.setdefault(entry.address, Thing(entry, kind))
+        if not (thing := things.get(entry.address)):
+            continue
+        if entry.label.startswith(("comment", "security label")):
+            thing.remarks.append((entry.label, values.get("description") or values.get("label") or ""))
+        else:
+            thing.lines += [(f"{name} {entry.label}".strip(), text, parser_of(entry, name)) for name, text in values.items()]
+    return things
+
+
 class Assembly:
     """The objects of one reading. `place` ends the names of those in another database than the first."""
 
     def __init__(self, connection: Connection, reading: Reading, spellings: Spellings, place: str) -> None:
         self._connection, self._spellings, self._place = connection, spellings, place
         self._types = {name: kind for attributes in reading.attributes.values() for name, kind in attributes.items()}
-        self._things: dict[str, Thing] = {}
-        entries = [Entry(*row) for row in query(connection, reading.sql)]
-        for entry in sorted(entries, key=lambda one: (not READ[one.catalog].kind, one.catalog, one.label.zfill(9), str(one.values))):
-            values = {name: text for name, text in zip(reading.attributes[entry.catalog], entry.values) if text is not None}
-            if kind := READ[entry.catalog].kind:
-                kind = RELATIONS.get(values["relkind"], "table") if kind == "relation" else kind
-                self._things.setdefault(entry.address, Thing(entry, kind))
-            if not (thing := self._things.get(entry.address)):
-                continue
-            if entry.label.startswith(("comment", "security label")):
-                thing.remarks.append((entry.label, values.get("description") or values.get("label") or ""))
-            else:
-                thing.lines += [(f"{name} {entry.label}".strip(), text, self._parser(entry, name)) for name, text in values.items()]
+        self._things = things_of(reading, query(connection, reading.sql), self._parser)
 
     def objects(self, database_owner: str) -> Iterator[pb.Objects.Object]:
         for thing in self._things.values():

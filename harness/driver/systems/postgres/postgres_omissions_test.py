@@ -19,6 +19,7 @@ from holdfast_sdk.groups import Groups  # noqa: E402
 from holdfast_sdk.messages import Contrast, Objects  # noqa: E402
 from postgres_catalogs import EXCLUDED_NAMES, OF_DATABASE, Reading  # noqa: E402
 from postgres_cluster import Connection, query  # noqa: E402
+from postgres_definitions import read_definitions  # noqa: E402
 from postgres_servers import MAJOR, PROGRAMS, make_server_directory  # noqa: E402
 from postgres_survey import Survey  # noqa: E402
 
@@ -168,6 +169,26 @@ class ReaderTest(ServerTest):
         self.assertLessEqual({"view", "constraint", "column", "index", "policy", "rule", "function", "trigger", "statistics object"},
                              {one.kind for one in restored if one.value not in texts})
         self.assertEqual(omissions.differences(original, restored, self.server.groups), [])
+
+    def test_constraints_of_partitions_are_equal_after_a_dump(self) -> None:
+        self.server.create("""CREATE TABLE p (id int NOT NULL, a int) PARTITION BY LIST (id);
+            CREATE TABLE gone PARTITION OF p FOR VALUES IN (1); CREATE TABLE rest PARTITION OF p DEFAULT;
+            ALTER TABLE p DETACH PARTITION gone; ALTER TABLE rest ALTER a SET NOT NULL; ALTER TABLE p ALTER a SET NOT NULL;""")
+        original = self.server.read()
+        self.assertEqual(self.server.restore(self.server.dump()), [])
+        self.assertEqual(omissions.differences(original, self.server.read(), self.server.groups), [])
+
+    def test_a_namespace_has_all_attributes_of_its_own_objects_only(self) -> None:
+        self.server.create("""CREATE SCHEMA s1; CREATE SCHEMA s2; CREATE TABLE s1.t (a int NOT NULL DEFAULT 4); CREATE TABLE s2.t ();
+            CREATE POLICY k1 ON s1.t USING (true); COMMENT ON POLICY k1 ON s1.t IS 'kept'; SELECT lo_create(1000), lo_create(2000);""")
+        with contextlib.closing(self.server.connect()) as connection:
+            before = read_definitions(connection, "1")
+            query(connection, "ALTER POLICY k1 ON s1.t TO ann")
+            after = read_definitions(connection, "1")
+        self.assertEqual({key for key in before if not key.startswith("constraints")},
+                         {"schema: s1", "relation: s1.t", "column: s1.t.a", "policy: s1.t.k1", "comment: k1 on s1.t", "large object: 1000"})
+        self.assertRegex(before["column: s1.t.a"], "^integer not null default 4 storage p ")
+        self.assertEqual([key for key in before if before[key] != after[key]], ["policy: s1.t.k1"])
 
     def test_parentheses_and_casts_count(self) -> None:
         for schema in ("CREATE VIEW v AS SELECT {} AS x FROM t;", "ALTER TABLE t ADD CHECK ({} > 0);", "CREATE INDEX i ON t (({}));"):

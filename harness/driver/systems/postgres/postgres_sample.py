@@ -16,10 +16,11 @@ from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
 from postgres_clients import EXTENSIONS, TABLES
+from postgres_catalogs import LOCAL_SETTINGS
 from postgres_cluster import Cluster, query
 from postgres_rows import line_of, texts_of
 from postgres_servers import make_server_directory, run
-from postgres_survey import LOCAL_SETTINGS, Survey
+from postgres_survey import Survey
 
 SCHEMA = f"""{EXTENSIONS}; {TABLES};
 CREATE ROLE shop_owner; CREATE ROLE shop_app LOGIN PASSWORD 'sample'; CREATE ROLE "Shop Readers";

@@ -12,7 +12,6 @@ from holdfast_sdk import Refused, require
 from holdfast_sdk import messages as pb
 from postgres_backups import UNMARKED_TARGETS
 from postgres_clients import ALL_ROWS, TABLES
-from postgres_content import DEFINITIONS
 from postgres_logical import FORMATS
 from postgres_servers import LOCALES, PARAMETERS, PROGRAMS, checksum_options
 
@@ -70,6 +69,55 @@ content() {
 END
   done | LC_ALL=C sort
 }"""
+# What a script prints of each kind. It is short enough for a report to the makers, and has only what defects have changed.
+DEFINITIONS = """
+WITH n AS (SELECT oid, nspname FROM pg_namespace WHERE nspname ~ '^s[0-9]+$'),
+r AS (SELECT c.*, c.oid::regclass::text AS name FROM pg_class c JOIN n ON n.oid = relnamespace)
+SELECT 'relation: ' || name, concat_ws(' ', 'kind', relkind, 'persistence', relpersistence, 'identity', relreplident,
+    'security', relrowsecurity, relforcerowsecurity, 'owner', relowner::regrole, reloptions,
+    (SELECT array_agg(a::text ORDER BY a::text) FROM unnest(relacl) a WHERE a::text !~ ('^' || relowner::regrole)),
+    (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace), pg_get_expr(relpartbound, oid),
+    pg_get_partkeydef(oid), CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(oid) END,
+    (SELECT array_agg(inhparent::regclass ORDER BY inhseqno) FROM pg_inherits WHERE inhrelid = r.oid),
+    (SELECT (seqtypid::regtype, seqincrement, seqmax, seqcache)::text FROM pg_sequence WHERE seqrelid = r.oid))
+  FROM r WHERE relkind NOT IN ('i', 'I')
+UNION ALL SELECT 'column: ' || name || '.' || attname, concat_ws(' ', format_type(atttypid, atttypmod),
+    CASE WHEN attnotnull THEN 'not null' END, 'identity ' || nullif(attidentity::text, ''),
+    'generated ' || nullif(attgenerated::text, ''), 'default ' || pg_get_expr(adbin, adrelid),
+    'storage', attstorage, 'compression ' || nullif(attcompression::text, ''), 'statistics ' || attstattarget,
+    nullif(attcollation, 0)::regcollation, attacl,
+    -- PostgreSQL 17.12 stamps each column with a number that a dump does not keep.
+    (SELECT array_agg(option) FROM unnest(attoptions) option WHERE option !~ '^pg_attver='))
+  FROM r JOIN pg_attribute ON attrelid = r.oid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+  WHERE attnum > 0 AND NOT attisdropped AND relkind IN ('r', 'p', 'c')
+UNION ALL SELECT 'index: ' || name, concat_ws(' ', pg_get_indexdef(oid), 'clustered', indisclustered,
+    'identity', indisreplident, (SELECT spcname FROM pg_tablespace WHERE oid = reltablespace))
+  FROM r JOIN pg_index ON indexrelid = oid WHERE indisvalid OR relkind = 'I'
+UNION ALL SELECT 'constraints: ' || coalesce(nullif(conrelid, 0)::regclass::text, contypid::regtype::text),
+    string_agg(text, ', ' ORDER BY text)
+  FROM pg_constraint c JOIN n ON n.oid = connamespace,
+    concat(CASE WHEN contype <> 'n' THEN conname || ' ' END, pg_get_constraintdef(c.oid)) text
+  WHERE contype <> 'f' OR conparentid = 0 GROUP BY 1
+UNION ALL SELECT 'trigger: ' || name || '.' || tgname, concat(pg_get_triggerdef(t.oid), ' enabled ', tgenabled)
+  FROM r JOIN pg_trigger t ON tgrelid = r.oid WHERE NOT tgisinternal
+UNION ALL SELECT 'policy: ' || name || '.' || polname,
+    concat_ws(' ', polcmd, polpermissive, pg_get_expr(polqual, r.oid))
+  FROM r JOIN pg_policy ON polrelid = r.oid
+UNION ALL SELECT 'rule: ' || name || '.' || rulename, concat(pg_get_ruledef(w.oid), ' enabled ', ev_enabled)
+  FROM r JOIN pg_rewrite w ON ev_class = r.oid WHERE rulename <> '_RETURN'
+UNION ALL SELECT 'statistics: ' || nspname || '.' || stxname, concat_ws(' ', stxrelid::regclass, stxkind, stxstattarget)
+  FROM n JOIN pg_statistic_ext ON stxnamespace = n.oid
+UNION ALL SELECT 'function: ' || p.oid::regprocedure, pg_get_functiondef(p.oid)
+  FROM n JOIN pg_proc p ON pronamespace = n.oid WHERE p.oid >= 16384
+UNION ALL SELECT 'type: ' || t.oid::regtype, concat_ws(' ', typtype, typnotnull, typdefault,
+    (SELECT array_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
+  FROM n JOIN pg_type t ON typnamespace = n.oid WHERE typtype IN ('e', 'd')
+UNION ALL SELECT 'comment: ' || (pg_identify_object(classoid, objoid, objsubid)).identity, description
+  FROM pg_description WHERE objoid >= 16384 AND description ~ '^s[0-9]+ '
+UNION ALL SELECT 'large object: ' || oid, md5(lo_get(oid))
+  FROM pg_largeobject_metadata WHERE oid::text ~ '^[0-9]+...$'
+UNION ALL SELECT 'prepared transaction: ' || gid, '' FROM pg_prepared_xacts WHERE gid ~ '_s[0-9]+$'
+"""
 ROWS_OF_TABLES = r"""SELECT format('SELECT %L, to_jsonb(t) FROM ONLY %s t', oid::regclass, oid::regclass)
 FROM pg_class WHERE relkind = 'r' AND relpersistence = 'p' AND relnamespace::regnamespace::text ~ '^s[0-9]+$' \gexec"""
 DATABASES = "SELECT spcname FROM pg_database, pg_tablespace t WHERE t.oid = dattablespace AND datname = :'DBNAME'"
@@ -83,7 +131,7 @@ def query_of(kind: str) -> str:
     """Returns SQL that prints a line for each thing of this kind in a content."""
     if kind in ("table", "database"):
         return ROWS_OF_TABLES if kind == "table" else DATABASES
-    head, _, selects = DEFINITIONS.strip().replace("' || %(space)s || '", "[0-9]+").partition("\nSELECT ")
+    head, _, selects = DEFINITIONS.strip().partition("\nSELECT ")
     for select in selects.split("\nUNION ALL SELECT "):
         if select.startswith(f"'{kind}: "):
             return f"{head}\nSELECT {select}"

@@ -8,7 +8,7 @@ import psycopg2
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups
-from postgres_catalogs import NOTES, OF_DATABASE, OF_SERVER, Reading
+from postgres_catalogs import LOCAL_SETTINGS, NOTES, OF_DATABASE, OF_SERVER, Reading
 from postgres_cluster import Connection, query, value
 from postgres_objects import Assembly
 from postgres_rows import RowReader
@@ -40,10 +40,6 @@ KINDS = [
 ]
 # In a narrower scope these count only in the original. The owner of a database has the same kind as that of a table.
 KINDS_OF_SERVER = {kind.name for kind in KINDS if kind.covers == "server"}
-SETTINGS = {"search_path": "", "TimeZone": "UTC", "DateStyle": "ISO", "IntervalStyle": "postgres", "extra_float_digits": "3",
-            "bytea_output": "hex", "client_encoding": "UTF8", "lc_monetary": "C", "quote_all_identifiers": "off", "jit": "off",
-            "standard_conforming_strings": "on", "statement_timeout": "0", "synchronize_seqscans": "off", "role": "none"}
-LOCAL_SETTINGS = "; ".join(f"SET LOCAL {name} = '{text}'" for name, text in SETTINGS.items())
 OTHER_DATABASES = """SELECT datname, quote_ident(datname) FROM pg_database
 WHERE datallowconn AND datconnlimit != -2 AND datname != 'postgres' ORDER BY 1"""
 OWNER = "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()"
