@@ -35,7 +35,7 @@ OF_DATABASES = {
     "columns_extensions": Catalogue("column", "table_schema", "table_name", "column_name"),
     "st_geometry_columns": Catalogue("column", "table_schema", "table_name", "column_name"),
     "statistics": Catalogue("index", "table_schema", "table_name", "index_name", "seq_in_index"),
-    "table_constraints": Catalogue("constraint index", "constraint_schema", "table_name", "constraint_name", "constraint_type"),
+    "table_constraints": Catalogue("constraint index", "table_schema", "table_name", "constraint_name", "constraint_type"),
     "table_constraints_extensions": Catalogue("constraint index", "constraint_schema", "table_name", "constraint_name"),
     "referential_constraints": Catalogue("constraint", "constraint_schema", "table_name", "constraint_name"),
     "key_column_usage": Catalogue("constraint index", "table_schema", "table_name", "constraint_name", "ordinal_position"),
@@ -68,7 +68,7 @@ EXCLUDED = {
         "client_statistics index_statistics table_statistics user_statistics column_statistics mysql.*_stats statistics:cardinality "
         "*:table_rows *:avg_row_length *:data_length *:max_data_length *:index_length *:max_index_length *:data_free *:checksum",
     "It shows how and where the data is stored.":
-        "innodb_* files tablespaces tablespaces_extensions tables:version statistics:packed partitions:tablespace_name",
+        "innodb_* files tablespaces tablespaces_extensions tables:version tables:row_format statistics:packed partitions:tablespace_name",
     "It says when, where or by whom an object was made, changed or used, and a restore makes the object again.":
         "*:create_time *:update_time *:check_time *:created *:last_altered *:last_executed events:originator mysql.*:timestamp "
         "mysql.*:grantor mysql.*:last_update mysql.*:password_last_changed mysql.global_priv:version_id",
@@ -79,11 +79,11 @@ EXCLUDED = {
         "*_privileges applicable_roles administrable_role_authorizations role_*_grants user_attributes mysql.global_priv:access "
         "mysql.tables_priv:column_priv",
     "It follows from definitions that are compared, and may depend on the order in which they were made.":
-        "view_*_usage json_duality_view_* geometry_columns columns:column_key views:is_updatable "
+        "view_*_usage json_duality_view_* geometry_columns columns:column_key views:is_updatable statistics:nullable "
         "referential_constraints:unique_constraint_*",
     "SHOW CREATE, which is compared, has it more exactly.":
         "mysql.proc mysql.event check_constraints tables:auto_increment tables:create_options routines:routine_definition "
-        "events:event_definition",
+        "events:event_definition columns:column_default",
     "It counts how often a sequence has begun again, which has no effect on its values.": "sequence:cycle_count",
 }
 

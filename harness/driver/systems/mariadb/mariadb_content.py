@@ -15,11 +15,15 @@ import mariadb_survey as survey
 from holdfast_sdk import Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows
-from mariadb_cluster import Cluster, Connection, Rejected, query, value
+from mariadb_cluster import Cluster, Connection, Rejected, query
+from mariadb_definitions import Definitions
+from mariadb_rows import SESSION
 from mariadb_servers import DATABASE
 
 LOCK_ERRORS = (1205, 1213)
 DISCARDED = 1814
+# A replica marks the events that it has received, and may then become the primary.
+DISABLED_ON_REPLICA = r"(?<=DISABLE) ON (SLAVE|REPLICA)|(SLAVE|REPLICA_)SIDE_(?=DISABLED)"
 
 
 class Namespaces:
@@ -57,13 +61,15 @@ class Namespaces:
         things: dict[str, str] = {}
         contradictions = list(self.contradictions)
         with self._cluster.open(n or self._cluster.primary) as connection:
+            query(connection, SESSION)
             for database in self.databases(connection, space) + [DATABASE] * (n != 0):
-                things[f"database: {database}"] = query(connection, f"SHOW CREATE DATABASE {database}")[0][1]
-                for one in survey.programs(connection, database):
-                    things[f"{one.kind}: {one.name}"] = one.value
+                definitions = Definitions(connection, database)
+                for one in (definitions.of_database(), *definitions.of_programs()):
+                    things[f"{one.kind}: {one.name}"] = re.sub(DISABLED_ON_REPLICA, "", definitions.canonical(one))
                 for name, is_sequence in survey.tables(connection, database):
                     try:
-                        contradictions += _read_table(connection, database, name, is_sequence, things)
+                        contradictions += _read_table(connection, definitions, survey.Table(connection, database, name),
+                                                      is_sequence, things)
                     except Rejected as error:
                         if error.code in LOCK_ERRORS:
                             raise
@@ -81,18 +87,18 @@ class Namespaces:
         return found is not None and space in (0, int(found[1])) and int(found[1]) not in self.given_up()
 
 
-def _read_table(connection: Connection, database: str, name: str, is_sequence: bool, things: dict[str, str]) -> list[str]:
+def _read_table(connection: Connection, definitions: Definitions, table: survey.Table, is_sequence: bool,
+                things: dict[str, str]) -> list[str]:
     """Adds the table to the things, and returns its contradictions."""
-    table = survey.Table(connection, database, name)
     contradictions = []
     if is_sequence:
-        things[f"sequence: {table.name}"] = survey.sequence(connection, database, name)[1].value
-        things[f"position: {table.name}"] = value(connection, f"SELECT next_not_cached_value FROM {table.sql}")
+        things[f"position: {table.name}"], _, definition = definitions.of_sequence(table)
+        things[f"sequence: {table.name}"] = definitions.canonical(definition)
     else:
-        for part in table.parts()[1:]:
-            things[f"{part.kind}: {table.name} {part.name}".strip()] = part.value
+        for part in definitions.of_table(table):
+            things[f"{part.kind}: {table.name} {part.name}".strip()] = definitions.canonical(part.with_keys_enabled())
         try:
-            things[f"table: {table.name}"] = table.digest()
+            things[f"table: {table.name}"] = definitions.rows(table).digest(connection)
         except Rejected as error:
             if error.code != DISCARDED:
                 raise

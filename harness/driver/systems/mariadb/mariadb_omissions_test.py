@@ -233,6 +233,25 @@ class ReaderTest(unittest.TestCase):
             self.assertEqual(server.restore(server.dump()), [])
             self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
 
+    def test_a_restore_may_enable_keys_and_not_disable_them(self) -> None:
+        table = "CREATE TABLE t (a int, KEY (a)) ENGINE = MyISAM"
+        disabled = table + ";\nALTER TABLE t DISABLE KEYS"
+        for server in self.servers:
+            for first, second, is_different in ((disabled, table, False), (disabled, disabled, False), (table, disabled, True)):
+                server.create(first)
+                original = server.read()
+                self.assertEqual(server.restore(["CREATE DATABASE d", "USE d", *second.split(";\n")]), [])
+                self.assertEqual(bool(omissions.differences(original, server.read(), server.groups)), is_different)
+
+    def test_what_alter_table_leaves_in_the_catalogues_is_no_difference(self) -> None:
+        schemas = ["CREATE TABLE t (a int, c int DEFAULT 1);\nALTER TABLE t MODIFY c int AS (a * 2) STORED",
+                   "CREATE TABLE t (b varchar(9), KEY ((LEFT(b, 5))));\nALTER TABLE t MODIFY b varchar(9) NOT NULL"]
+        for server, schema in zip(self.servers, schemas):
+            server.create(schema)
+            original = server.read()
+            self.assertEqual(server.restore(server.dump()), [])
+            self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
+
     def test_rows_are_the_same_in_small_and_large_tables(self) -> None:
         table = "CREATE TABLE t (a text, b blob, c float, d char(1) CHARSET latin1 DEFAULT 'ö', e char(1) CHARSET utf16 DEFAULT 'ö')"
         rows = r"('a\tb\nc\\d\0e\r''é🐬', x'00095c0a', 16777215), (NULL, NULL, NULL), ('NULL', '', 0)"

@@ -1,11 +1,9 @@
 """Reads all that a server holds, as the objects that a restore must bring back; see `survey` in driver.proto.
 
-An object's value has its definition as SHOW CREATE gives it, and a line for each column of each catalogue that describes it.
-mariadb_catalogues.py says what is left out. A reader outlives the servers, and the first one that it reads is the original.
+A reader outlives the servers, and the first one that it reads is the original.
 """
 from __future__ import annotations
 
-import collections
 import json
 import re
 from collections.abc import Sequence
@@ -16,22 +14,14 @@ import mariadb_survey as survey
 from holdfast_sdk import Refused
 from holdfast_sdk.groups import Groups, Layout, listed
 from holdfast_sdk.messages import Objects
-from mariadb_catalogues import OF_ACCOUNTS, OF_DATABASES, OF_SERVER, Record, compared, is_excluded, records
+from mariadb_catalogues import OF_ACCOUNTS, OF_SERVER, is_excluded, records
 from mariadb_cluster import Connection, Rejected, query
+from mariadb_definitions import BEYOND_BMP, Definition, Definitions
 from mariadb_rows import SECRET, SESSION, TableRows
-from mariadb_survey import quoted, shown
+from mariadb_survey import quoted, shown, unquoted
 
 Object = Objects.Object
-Key = tuple[str, str, str]  # the kind, the name of the table or program, and the name of the part
-PROGRAMS = ("view", "trigger", "routine", "event")
-TOKEN = re.compile(r"""(?:--\s|#).*|/\*(?s:.*?)\*/|(?P<text>'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`)|\w+|\S""")
-# MySQL names the character set of a column or not, depending on how it was made. Its catalogue has the one in effect.
-COLUMN_CHARACTER_SET = r"(?m)(?<=^definition=)(\w+(?:\((?:'[^']*'|[^')])*\))?)(?: CHARACTER SET \w+)?(?: COLLATE \w+)?"
-# In expressions of a table, MySQL gives a literal the character set of the session that has last changed the table.
-INTRODUCER = r"\b_(utf8mb[34]|latin1|ascii)(?=\\?')"
 LOSES_TIME_ZONE = "mydumper 0.10 does not save the time zone of an event, so that the restored event runs by UTC."
-# The catalogues have question marks in place of these characters.
-BEYOND_BMP = "[\U00010000-\U0010ffff]"
 LOSES_CHARACTERS = ("SHOW CREATE TABLE, and so every dump, has a question mark for each character of four bytes in a default, "
                     "or in a member of an ENUM or SET.")
 
@@ -59,6 +49,7 @@ class Reader:
         # InnoDB reserves numbers in memory, and a start gives back those that no row has used. So a counter need only reach
         # the value that it had when the original was first read.
         self.counters: dict[str, int] = {}
+        self.without_keys: set[str] = set()  # the tables whose keys were disabled in the original, which a restore may enable
         self.is_first = True
 
     def read(self, connection: Connection, client: Sequence[str], database: str | None, deadline: float) -> Objects:
@@ -83,11 +74,10 @@ class _Reading:
     def __init__(self, reader: Reader, connection: Connection, client: Sequence[str], deadline: float) -> None:
         self.found = Objects()
         self._reader, self._connection, self._client, self._deadline = reader, connection, client, deadline
-        self._is_mysql = not survey.is_mariadb(connection)
-        self._catalogues = {name.lower() for (name,) in query(connection, "SHOW TABLES IN information_schema")}
 
     def add_server(self) -> None:
-        tables = [("information_schema", name, name) for name in OF_SERVER if name in self._catalogues]
+        present = {name.lower() for (name,) in query(self._connection, "SHOW TABLES IN information_schema")}
+        tables = [("information_schema", name, name) for name in OF_SERVER if name in present]
         tables += [("mysql", name, f"mysql.{name}") for name, _ in survey.tables(self._connection, "mysql") if name not in OF_ACCOUNTS]
         for database, name, catalogue in tables:
             if is_excluded(catalogue):
@@ -100,72 +90,40 @@ class _Reading:
             self._add_group(rows)
 
     def add_database(self, database: str) -> None:
-        described, columns = self._describe(database)
-        self._add("database", shown(database), "", described["database", "", ""])
+        definitions = Definitions(self._connection, database)
+        self._add(definitions, definitions.of_database())
         for name, is_sequence in survey.tables(self._connection, database):
             try:
                 table = survey.Table(self._connection, database, name)
                 if is_sequence:
-                    self._add_sequence(table)
+                    self._add_sequence(definitions, table)
                     continue
-                self._add_definition(table, name, described)
+                self.found.objects.append(Object("table", table.name))
+                for part in definitions.of_table(table):
+                    if self._reader.is_first and part != part.with_keys_enabled():
+                        self._reader.without_keys.add(table.name)
+                    self._add(definitions, part.with_keys_enabled() if table.name in self._reader.without_keys else part)
+                self._add_counter(table)
                 self._add_literals(table, database)
-                damage = self._add_rows(table, f"{database}.{name}", columns[name])
+                damage = self._add_rows(table, f"{database}.{name}", definitions.rows(table))
             except Rejected as error:
                 damage = str(error)
             if damage:
                 raise Refused(f"the table {shown(database)}.{shown(name)} is damaged: {damage}")
-        for (kind, name, routine_type), lines in described.items():
-            if kind in PROGRAMS:
-                self._add_program(database, (kind, name, routine_type), lines)
+        for program in definitions.of_programs():
+            self._add_program(definitions, program)
 
-    def _describe(self, database: str) -> tuple[dict[Key, list[str]], dict[str, list[Record]]]:
-        """Returns the lines that the catalogues have for each object, and the columns of each table."""
-        described: dict[Key, list[str]] = collections.defaultdict(list)
-        columns: dict[str, list[Record]] = collections.defaultdict(list)
-        for name, catalogue in OF_DATABASES.items():
-            if name not in self._catalogues:
-                continue
-            lines: dict[Key, list[str]] = collections.defaultdict(list)
-            for record in records(self._connection, f"SELECT * FROM information_schema.{name} WHERE {catalogue.database} = %s", [database]):
-                if record[catalogue.database] != database:  # The comparison of the server may ignore case.
-                    continue
-                if name == "columns":
-                    columns[record["table_name"]].append(record)
-                part = record.get("routine_type", "LIBRARY") if catalogue.kinds == "routine" else record.get(catalogue.part, "")
-                details = catalogue.detail.split()
-                prefix = "".join(f"{record[detail]}." for detail in details if detail in record)
-                fields = compared(name, record, catalogue.database, catalogue.whole, catalogue.part, *details)
-                for kind in catalogue.kinds.split():
-                    lines[kind, record.get(catalogue.whole, ""), part] += [f"{prefix}{field}={text}" for field, text in fields.items()]
-            for key, more in lines.items():
-                described[key] += sorted(more)
-        return described, columns
+    def _add(self, definitions: Definitions, one: Definition) -> None:
+        fingerprint = sha256(definitions.canonical(one).encode()).hexdigest()[:32]
+        self.found.objects.append(Object(one.kind, one.name, one.parent, "\n".join(one.lines), fingerprint=fingerprint))
 
-    def _add(self, kind: str, name: str, parent: str, lines: list[str]) -> None:
-        text = "\n".join(lines)
-        canonical = text
-        if kind in PROGRAMS:  # Tools change the blanks between the words of a program.
-            canonical = ascii([[token["text"] or " ".join(token[0].split()) for token in TOKEN.finditer(line)] for line in lines])
-        elif self._is_mysql:
-            canonical = re.sub(INTRODUCER, "", re.sub(COLUMN_CHARACTER_SET, r"\1", text) if kind == "column" else text)
-        self.found.objects.append(Object(kind, name, parent, text, fingerprint=sha256(canonical.encode()).hexdigest()[:32]))
-
-    def _add_definition(self, table: survey.Table, name: str, described: dict[Key, list[str]]) -> None:
-        parent = f"table {table.name}"
-        self.found.objects.append(Object("table", table.name))
-        self._add("options", "", parent, [f"definition={table.options.strip()}", *described.get(("options", name, ""), [])])
-        for column, text in table.columns.items():
-            plain = _unquoted(column)
-            self._add("column", shown(plain), parent, [f"definition={text}", *described.get(("column", name, plain), [])])
-        for kind, part, text in table.indexes_and_constraints():
-            listed_as = "PRIMARY" if part == "PRIMARY KEY" else _unquoted(part)
-            self._add(kind, part, parent, [f"definition={text}", *described.get((kind, name, listed_as), [])])
+    def _add_counter(self, table: survey.Table) -> None:
         counters = self._reader.counters
         if self._reader.is_first and table.counter > 1 and table.engine != "MEMORY":
             counters[table.name] = table.counter
         if table.name in counters:
-            self.found.objects.append(Object("counter", "", parent, str(min(table.counter, counters[table.name])), is_position=True))
+            self.found.objects.append(Object("counter", "", f"table {table.name}", str(min(table.counter, counters[table.name])),
+                                             is_position=True))
 
     def _add_literals(self, table: survey.Table, database: str) -> None:
         """Stores each literal in a temporary copy of its column, since DEFAULT() may give NULL for a table without rows."""
@@ -181,24 +139,15 @@ class _Reading:
                 query(self._connection, f"INSERT INTO {copy} (c) VALUES ({literal})")
                 stored = records(self._connection, f"SELECT CONVERT(c USING utf8mb4) AS c FROM {copy}")[0].get("c")
                 query(self._connection, f"DROP TEMPORARY TABLE {copy}")
-                lines.append(f"{name} of {_in_one_line(_unquoted(column))}\t{_in_one_line(stored or '')}\n")
+                lines.append(f"{name} of {_in_one_line(unquoted(column))}\t{_in_one_line(stored or '')}\n")
         if content := "".join(lines).encode():
             self.found.objects += self._reader.groups.read(Literals("literal", f"table {table.name}"), lambda file: file.write(content))
 
-    def _add_rows(self, table: survey.Table, plain_name: str, columns: list[Record]) -> str:
-        """Returns the damage that CHECK TABLE finds. A virtual column is not stored, and may depend on the clock."""
+    def _add_rows(self, table: survey.Table, plain_name: str, rows: TableRows) -> str:
+        """Returns the damage that CHECK TABLE finds."""
         if table.engine == "MEMORY":
             self.found.notes.append(f"The rows of the MEMORY table {table.name} are not compared, since a restart empties it.")
             return ""
-        stored = [column for column in sorted(columns, key=lambda column: int(column["ordinal_position"]))
-                  if "VIRTUAL GENERATED" not in column.get("extra", "")]
-        source, key = table.sql, [_unquoted(column) for column in table.key]
-        if "WITH SYSTEM VERSIONING" in re.sub("'[^']*'", "", table.options):
-            source += " FOR SYSTEM_TIME ALL"
-            if not any(column.get("generation_expression") == "ROW END" for column in stored):
-                stored += [{"column_name": name, "data_type": "timestamp"} for name in ("row_start", "row_end")]
-                key += ["row_end"] * bool(key)
-        rows = TableRows(table.name, source, stored, key)
         if plain_name in self._reader.changing:
             self._reader.listed.setdefault(plain_name, rows)
             self.found.objects += listed(rows, rows.lines(self._connection))
@@ -212,42 +161,21 @@ class _Reading:
             rows, lambda file: is_small.append(rows.write(self._connection, self._client, file, self._deadline)))
         return is_small[0]
 
-    def _add_sequence(self, table: survey.Table) -> None:
+    def _add_sequence(self, definitions: Definitions, table: survey.Table) -> None:
         """A sequence that cycles has no order of its positions, so it must come back where it was."""
-        options = compared("sequence", records(self._connection, f"SELECT * FROM {table.sql}")[0])
-        self.found.objects.append(Object("sequence", table.name, "", options.pop("next_not_cached_value"),
+        position, options, definition = definitions.of_sequence(table)
+        self.found.objects.append(Object("sequence", table.name, "", position,
                                          is_position=options["cycle_option"] == "0", descends=int(options["increment"]) < 0))
-        self._add("range", "", f"sequence {table.name}",
-                  [*(f"{option}={text}" for option, text in options.items()), f"definition={table.options.strip()}"])
+        self._add(definitions, definition)
 
-    def _add_program(self, database: str, key: Key, lines: list[str]) -> None:
-        kind, name, routine_type = key
-        if kind in ("routine", "event"):
-            lines = [f"definition={self._show_create(routine_type or 'EVENT', f'{quoted(database)}.{quoted(name)}')}", *lines]
-        elif any("?" in line for line in lines):
-            # The rest of SHOW CREATE may be spelled in another way after a restore.
-            statement = self._show_create(kind.upper(), f"{quoted(database)}.{quoted(name)}")
-            if characters := "".join(re.findall(BEYOND_BMP, statement)):
-                lines = [*lines, f"characters_shown_as_question_marks={characters}"]
-        whole = f"{shown(database)}.{name}" + f" ({routine_type.lower()})" * bool(routine_type)
-        zones = [line for line in lines if line.startswith("time_zone=")]
-        self._add(kind, whole, "", [line for line in lines if line not in zones])
+    def _add_program(self, definitions: Definitions, program: Definition) -> None:
+        zones = [line for line in program.lines if line.startswith("time_zone=")]
+        self._add(definitions, program._replace(lines=[line for line in program.lines if line not in zones]))
         if zones:
             zone = zones[0].replace("time_zone=", "\t") + "\n"
-            self.found.objects += self._reader.groups.read(TimeZone("time zone", f"{kind} {whole}"), lambda file: file.write(zone.encode()))
-
-    def _show_create(self, what: str, name: str) -> str:
-        if what.startswith("PACKAGE"):
-            query(self._connection, "SET sql_mode = ORACLE")
-        record = records(self._connection, f"SHOW CREATE {what} {name}")[0]
-        if what.startswith("PACKAGE"):
-            query(self._connection, SESSION)
-        return record.get("sql original statement" if what == "TRIGGER" else f"create {what.lower()}", "")
+            layout = TimeZone("time zone", f"{program.kind} {program.name}")
+            self.found.objects += self._reader.groups.read(layout, lambda file: file.write(zone.encode()))
 
 
 def _in_one_line(text: str) -> str:
     return json.dumps(text, ensure_ascii=False)
-
-
-def _unquoted(name: str) -> str:
-    return name[1:-1].replace("``", "`")

@@ -15,7 +15,7 @@ from holdfast_sdk import Uncertain
 from holdfast_sdk.groups import Rows
 from holdfast_sdk.polling import time_left
 from mariadb_catalogues import Record
-from mariadb_cluster import CLIENT_ERRORS, INTERRUPTIONS, Connection, Rejected, named_query
+from mariadb_cluster import CLIENT_ERRORS, INTERRUPTIONS, Connection, Rejected, named_query, query
 from mariadb_survey import quoted
 
 # What a restore may have set for all sessions must not change how definitions and values are shown.
@@ -34,7 +34,14 @@ class TableRows(Rows):
         """`source` follows FROM, and `columns` are rows of information_schema.columns."""
         super().__init__(name, [column["column_name"] for column in columns], key)
         self._types = [column["data_type"] for column in columns]
-        self._select = f"SELECT {', '.join(map(_expression, columns)) or 1} FROM {source}"
+        self._source, self._expressions = source, [_expression(column) for column in columns] or ["1"]
+        self._select = f"SELECT {', '.join(self._expressions)} FROM {source}"
+
+    def digest(self, connection: Connection) -> str:
+        """Returns a short text for all rows, which the server computes."""
+        row = ", ".join(f"IFNULL(CAST({expression} AS BINARY), 'NULL')" for expression in self._expressions)
+        count, checksum = query(connection, f"SELECT COUNT(*), SUM(CRC32(CONCAT_WS(x'09', {row}))) FROM {self._source}")[0]
+        return f"{count} rows, checksum {checksum or 0}"
 
     def lines(self, connection: Connection, clause: str = "") -> list[bytes]:
         return [b"\t".join(map(_escaped, row)) for row in named_query(connection, f"{self._select} {clause}")[1]]

@@ -11,7 +11,6 @@ from holdfast_sdk import Refused, require
 from holdfast_sdk import messages as pb
 from mariadb_products import Product
 from mariadb_servers import account
-from mariadb_survey import programs_queries
 
 FUNCTIONS = r"""export PATH=$PATH:/usr/sbin data=$dir/n1/data shelf=$dir
 login='--no-defaults --host=127.0.0.1 --port=@port@ --user=root @without_tls@'
@@ -70,6 +69,20 @@ content() {
 END
   client -P "$1" -e 'FLUSH LOCAL TABLES'
 }"""
+# What a script prints of views and stored programs: kind, name and value. The parameter is the database.
+PROGRAMS = [
+    "SELECT 'view', table_name, CONCAT_WS(' ', definer, security_type, {algorithm}check_option, view_definition) "
+    "FROM information_schema.views WHERE table_schema = %s",
+    "SELECT 'trigger', trigger_name, CONCAT_WS(' ', definer, action_timing, event_manipulation, event_object_table, action_order, "
+    "action_statement, sql_mode) FROM information_schema.triggers WHERE trigger_schema = %s",
+    "SELECT 'routine', CONCAT(routine_name, ' (', LOWER(routine_type), ')'), CONCAT_WS(' ', definer, security_type, is_deterministic, "
+    "(SELECT GROUP_CONCAT(CONCAT_WS(' ', parameter_mode, parameter_name, dtd_identifier, collation_name) ORDER BY ordinal_position) "
+    "FROM information_schema.parameters p WHERE specific_schema = r.routine_schema AND p.specific_name = r.specific_name "
+    "AND p.routine_type = r.routine_type), routine_comment, routine_definition, sql_mode) "
+    "FROM information_schema.routines r WHERE routine_schema = %s",
+    "SELECT 'event', event_name, CONCAT_WS(' ', definer, interval_value, interval_field, starts, execute_at, event_comment, "
+    "IF(status = 'ENABLED', 'enabled', 'disabled'), event_definition, sql_mode) FROM information_schema.events WHERE event_schema = %s",
+]
 OF_TABLES = ("FROM (SELECT table_schema AS s, table_name AS t, CONCAT('`', table_schema, '`.`', table_name, '`') AS name, "
              "table_type = 'SYSTEM VERSIONED' AS versioned\n  FROM information_schema.tables "
              "WHERE table_schema RLIKE '^s[0-9]' AND table_type != 'VIEW') tables")
@@ -146,7 +159,7 @@ class Script:
         queries = {"table": ROWS, "position": ROWS, "sequence": DEFINITIONS, "prepared transaction": "SELECT 'XA RECOVER'",
                    "database": f"SELECT CONCAT('SHOW CREATE DATABASE ', schema_name, ';') {OF_DATABASES}",
                    **dict.fromkeys(("column", "index", "constraint", "options"), DEFINITIONS)}
-        for sql in programs_queries(not self._product.is_mysql):
+        for sql in (one.format(algorithm="" if self._product.is_mysql else "algorithm, ") for one in PROGRAMS):
             head, tail = sql.replace("SELECT ", "SELECT @s, ", 1).split("%s")
             queries[sql.split("'")[1]] = f"SELECT CONCAT('SET @s = ', QUOTE(schema_name), '; ', \"{head}@s{tail};\")\n{OF_DATABASES}"
         require(kind in queries, f"a script can't compare each {kind}")
