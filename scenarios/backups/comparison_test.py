@@ -68,6 +68,13 @@ class Sqlite(Pairs):
         as_newer_versions = f"""{self.dump}; sed -i 's/,\\(-\\?\\)1e999);$/,\\1Inf);/' "$HOLDFAST_BACKUP/sql" """
         expect_pass(self.verdict(save=as_newer_versions, restore=self.load_dump), "warning: .* infinite real")
 
+    def test_a_table_may_need_a_collation_of_the_application(self) -> None:
+        make = ("import os, sqlite3; c = sqlite3.connect(os.environ['SQLITE_DATABASE']); c.create_collation('own', lambda a, b: 0); "
+                "c.executescript('CREATE TABLE mine (id PRIMARY KEY, a COLLATE own UNIQUE, b); INSERT INTO mine VALUES (1, 2, 3)')")
+        load = f'--load=python3 -c "{make}"'
+        expect_pass(self.verdict(load), "indexes of the table mine were not checked")
+        self.expect(self.verdict(load, restore=f"{{}}; {SQL} 'UPDATE mine SET b = 4'"), "restore.rows-differ", "mine")
+
     def test_the_load_runs_once_for_a_campaign(self) -> None:
         with tempfile.TemporaryDirectory() as folder:
             load = f"--load={SQL} 'CREATE TABLE mine AS SELECT random() AS a'"

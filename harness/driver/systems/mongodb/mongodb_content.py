@@ -1,7 +1,7 @@
 """The content of spaces at a cluster time: collections, indexes, views and every byte of every document.
 
-Space 3 is the database s3. Definitions come from $listCatalog, which, unlike listCollections, can read the past. What
-a restore need not keep is left out: the ids of collections, the order of options, and the buckets of time series.
+Space 3 is the database s3. Definitions come from $listCatalog, which, unlike listCollections, can read the past. They
+are compared as mongodb_reader.py says. The buckets of time series are left out, since a restore need not keep them.
 """
 from __future__ import annotations
 
@@ -12,14 +12,13 @@ from collections.abc import Iterator
 from typing import Any
 
 import bson
-from bson import CodecOptions, DatetimeConversion, Timestamp
+from bson import Timestamp
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows
+from mongodb_reader import DECODED, canonical
 from mongodb_set import Document, ReplicaSet
 from pymongo.errors import OperationFailure
 
-DECODED: CodecOptions[Any] = CodecOptions(datetime_conversion=DatetimeConversion.DATETIME_MS,
-                                          unicode_decode_error_handler="replace")
 VIEWS = "system.views"
 CHARACTERS_SHOWN = 120
 INVALID_BSON = (22, 378)
@@ -79,17 +78,14 @@ class Content:
     def _views(self) -> Iterator[tuple[str, str]]:
         for database in (entry["db"] for entry in self._collections if entry["name"] == VIEWS):
             for view in self._read(database, {"find": VIEWS}):
-                yield f"view: {view['_id']}", definition(bson.decode(view.raw, DECODED))
+                yield f"view: {view['_id']}", canonical("collection", bson.decode(view.raw, DECODED))
 
     def _things(self, entry: Document) -> Iterator[tuple[str, str]]:
         name, options = entry["ns"], entry["md"]["options"]
-        yield f"collection: {name}", definition(options)
+        yield f"collection: {name}", canonical("collection", options)
         for index in entry["md"]["indexes"]:
             if index["ready"]:
-                # The server takes a number for a flag, and mongorestore writes it as true or false.
-                flags = {flag: bool(value) for flag, value in index["spec"].items()
-                         if flag in ("sparse", "unique", "background")}
-                yield f"index: {name} {index['spec']['name']}", definition({**index["spec"], **flags})
+                yield f"index: {name} {index['spec']['name']}", canonical("index", index["spec"])
         if "timeseries" in options:
             yield from self._measurements(entry)
             return
@@ -113,11 +109,6 @@ class Content:
         for measurement in (bson.decode(document.raw, DECODED) for document in found):
             yield f"measurement: {entry['ns']} {measurement.get('_id')}", ascii(sorted(measurement.items()))
         yield f"number of measurements: {entry['ns']}", str(len(found))
-
-
-def definition(options: Document) -> str:
-    return ascii({name: definition(value) if name == "originalSpec" else value
-                  for name, value in sorted(options.items()) if name != "uuid"})
 
 
 @functools.lru_cache(maxsize=4096)

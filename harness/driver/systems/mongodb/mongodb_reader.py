@@ -14,13 +14,13 @@ from hashlib import sha256
 from typing import Any, BinaryIO
 
 import bson
-from bson import json_util
+from bson import CodecOptions, DatetimeConversion, json_util
 from holdfast_sdk.groups import Groups, Layout, listed, readable
 from holdfast_sdk.messages import Objects
-from mongodb_content import DECODED
 from mongodb_set import Document
 
 Object = Objects.Object
+DECODED: CodecOptions[Any] = CodecOptions(datetime_conversion=DatetimeConversion.DATETIME_MS, unicode_decode_error_handler="replace")
 ACCOUNTS = {"user": "system.users", "role": "system.roles"}  # the collections of the database admin, by the kinds of their documents
 # Each reason stands before patterns for collections as DATABASE.COLLECTION, or for fields as KIND:FIELD.
 EXCLUDED = {
@@ -93,10 +93,7 @@ class Reader:
             return [_defined(Object("view", name), "collection", fields)]
         layout = Documents(name)
         objects = [Object("collection", name), _defined(Object("definition", "", layout.parent), "collection", fields)]
-        for index in collection.list_indexes():
-            flags = {flag: bool(index[flag]) for flag in FLAGS if flag in index}
-            spec = {field: value for field, value in {**index, **flags}.items() if field != "name" and flags.get(field, True)}
-            objects.append(_defined(Object("index", index["name"], layout.parent), "index", spec))
+        objects += [_defined(Object("index", index["name"], layout.parent), "index", index) for index in collection.list_indexes()]
         documents = _measurements(collection) if "timeseries" in options else _documents(collection)
         if name in self._changing:
             return objects + listed(layout, map(line_of, documents))
@@ -147,12 +144,24 @@ def _by_value(value: object) -> object:
     return float(value) if isinstance(value, int) and not isinstance(value, bool) and abs(value) < 2**53 else value
 
 
+def _compared(what: str, fields: Document) -> list[tuple[str, object]]:
+    if what == "index":
+        flags = {flag: bool(fields[flag]) for flag in FLAGS if flag in fields}
+        fields = {field: value for field, value in {**fields, **flags}.items() if field != "name" and flags.get(field, True)}
+    # The catalog keeps the index of a time series in this field as the user has given it.
+    return sorted((field, dict(_compared(what, value)) if field == "originalSpec" else value)
+                  for field, value in fields.items() if not is_excluded(f"{what}:{field}"))
+
+
+def canonical(what: str, fields: Document) -> str:
+    """Returns the same text for all spellings of the definition of a "collection", "index", "user" or "role"."""
+    return _json({field: value if field in EXPRESSIONS else _by_value(value) for field, value in _compared(what, fields)})
+
+
 def _defined(one: Object, what: str, fields: Document) -> Object:
     """Gives the object a line for each field."""
-    compared = sorted((field, value) for field, value in fields.items() if not is_excluded(f"{what}:{field}"))
-    one.value = "\n".join(f"{field}={_json(value)}" for field, value in compared)
-    one.fingerprint = sha256(_json([(field, value if field in EXPRESSIONS else _by_value(value))
-                                    for field, value in compared]).encode()).hexdigest()[:32]
+    one.value = "\n".join(f"{field}={_json(value)}" for field, value in _compared(what, fields))
+    one.fingerprint = sha256(canonical(what, fields).encode()).hexdigest()[:32]
     return one
 
 

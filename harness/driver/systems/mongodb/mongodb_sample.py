@@ -14,8 +14,7 @@ from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups
 from holdfast_sdk.sample import covered
-from mongodb_content import DECODED
-from mongodb_reader import ACCOUNTS, Documents, Reader, collections_of, line_of
+from mongodb_reader import ACCOUNTS, DECODED, Documents, Reader, collections_of, line_of
 from mongodb_set import NAME, RAW, Document, reason
 from pymongo import ReturnDocument
 from pymongo.errors import OperationFailure, PyMongoError

@@ -15,11 +15,11 @@ from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, brief
 from sqlite_settings import FILE
 from sqlite_shell import Damaged, Database, Rejected
+from sqlite_survey import EXACT, HEADER_FIELDS
 
-# The value of the column @ in one line. It tells all types and all bits of a real apart, except the sign of zero.
+# The value of the column @ with a digest in place of a long one, and with a real also in digits.
 SHOWN = ("CASE WHEN length(CAST(@ AS BLOB)) > 60 THEN typeof(@) || ' ' || hex(substr(sha3(@), 1, 6)) "
-         "WHEN typeof(@) = 'text' THEN json_quote(@ || '') "
-         "WHEN typeof(@) = 'real' THEN quote(@ + 0.0) || ' ' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
+         f"ELSE iif(typeof(@) = 'real', quote(@ + 0.0) || ' ', '') || {EXACT} END")
 QUERIES = """SELECT printf('SELECT %Q, %s FROM "%w";', '{kind}: ' || name, iif(sql LIKE 'CREATE VIRTUAL%', 'rowid, *', (
     SELECT group_concat(replace('{shown}', '@', printf('"%w"', name)))
     FROM pragma_table_xinfo(t.name))), name) FROM sqlite_schema t WHERE type = 'table' AND name GLOB '{names}';
@@ -29,7 +29,7 @@ SELECT 'SELECT ''sequence: '' || name, seq FROM sqlite_sequence WHERE name GLOB 
 SELECT 'SELECT ''statistics: '' || tbl, idx, stat FROM sqlite_stat1 WHERE tbl GLOB ''{names}'';'
     FROM sqlite_schema WHERE name = 'sqlite_stat1';"""
 HEADER = "".join(f"\nSELECT 'SELECT ''header: {name}'', * FROM pragma_{name} WHERE {name} != 0;';"
-                 for name in ("user_version", "application_id"))
+                 for name in HEADER_FIELDS)
 HEADER_SPACE = 1  # The header belongs to the whole file, so only one space may change it.
 
 

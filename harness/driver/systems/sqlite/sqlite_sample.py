@@ -89,7 +89,7 @@ class Sample:
         try:
             with database.connection(deadline) as shell:
                 shell.run(f".timeout {LOCK_MS}", deadline)
-                return pb.Objects(list(self._survey.read(shell, deadline)))
+                return pb.Objects(list(self._survey.read(shell, deadline)), sorted(self._survey.notes))
         except (Damaged, Rejected) as error:
             raise Refused(f"the database is damaged: {error}") from error
 

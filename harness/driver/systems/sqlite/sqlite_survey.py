@@ -66,19 +66,36 @@ def _definition(kind: str, name: str, parent: str, sql: str) -> Object:
     return Object(kind, name, parent, sql, fingerprint=hashlib.sha256(ascii(words).encode()).hexdigest()[:32])
 
 
+def _check_integrity(shell: Shell, argument: str, deadline: float) -> bool:
+    """Raises Damaged. Returns False if the check needs what an application adds to SQLite."""
+    # A row that breaks a CHECK is no damage: an application may store it, and it is compared like any other.
+    check = f"PRAGMA ignore_check_constraints = on;\nPRAGMA integrity_check({argument});\nPRAGMA ignore_check_constraints = off;"
+    try:
+        complaints = shell.run(check, deadline)
+    except Rejected as error:
+        if re.search("no such collation sequence|(unknown|no such) function", str(error)):
+            return False
+        raise
+    if complaints != ["ok"]:
+        raise Damaged(" ".join(complaints[:2]))
+    return True
+
+
 class Survey:
     """It outlives the files. The tables of `listed_tables` are listed row by row, and each other one is a group."""
 
     def __init__(self, groups: Groups, listed_tables: Collection[str]) -> None:
         self._groups, self._listed_tables = groups, listed_tables
         self.first_schema: list[str] | None = None
+        self.notes: set[str] = set()
 
     def read(self, shell: Shell, deadline: float) -> Iterator[Object]:
-        # A row that breaks a CHECK is no damage: an application may store it, and it is compared like any other.
-        check = "PRAGMA ignore_check_constraints = on; PRAGMA integrity_check(2); PRAGMA ignore_check_constraints = off;"
-        if (complaints := shell.run(check, deadline)) != ["ok"]:
-            raise Damaged(" ".join(complaints))
         schema = [entry for entry in map(json.loads, shell.run(OBJECTS, deadline)) if entry[1] not in EXCLUDED_NAMES]
+        if not _check_integrity(shell, "2", deadline):
+            for name in (name for kind, name, _, _ in schema if kind == "table"):
+                if not _check_integrity(shell, _quoted(name, "'"), deadline):
+                    self.notes.add(f"The indexes of the table {name} were not checked, since it needs a collation or a function "
+                                   "that only your application has.")
         if self.first_schema is None:
             self.first_schema = [sql for _, name, sql, is_shadow in schema if name != "sqlite_sequence" and not is_shadow]
         yield from (Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in HEADER_FIELDS)
