@@ -18,6 +18,7 @@ from valkey_nodes import Command, Connection, ErrorReply, encode
 READS: dict[str, Command] = {
     "string": ["GET"], "hash": ["HGETALL"], "list": ["LRANGE", 0, -1], "set": ["SMEMBERS"], "zset": ["ZRANGE", 0, -1, "WITHSCORES"],
     "array": ["ARSCAN", 0, 2**64 - 2]}
+HYPERLOGLOG_HEADS = {head for text in ("HYLL\0\0\0\0", "HYLL\1\0\0\0") for head in (text, text.encode())}
 KEYS_PER_PAGE = 1000
 NEVER, GONE = -1, -2  # replies to PEXPIRETIME
 
@@ -32,6 +33,10 @@ class Page(NamedTuple):
     # For an array, where it inserts next. For a hash, when its fields expire; the list is empty if no field of the database does.
     extras: list[Any]
 
+    def canonical_values(self) -> list[Any]:
+        is_plain = self.kind == "string" and b"HYLL" not in b"".join(self.values)
+        return self.values if is_plain else [canonical(self.kind, value) for value in self.values]
+
 
 def read_of(kind: str, key: str) -> Command:
     if kind == "stream":
@@ -45,7 +50,7 @@ def canonical(kind: str, value: Any) -> Any:
         return sorted(zip(value[::2], value[1::2]))
     if kind == "zset":  # The text of a score depends on the encoding, and so does the sign of a zero.
         return [(member, repr(float(score) + 0.0)) for member, score in zip(value[::2], value[1::2])]
-    if kind == "string" and value[:4] in (b"HYLL", "HYLL"):  # Bytes 8 to 15 cache the last count.
+    if kind == "string" and value[:8] in HYPERLOGLOG_HEADS:  # Bytes 8 to 15 cache the last count.
         raw = value if isinstance(value, bytes) else value.encode(errors="surrogateescape")
         return ["hyperloglog", (raw[:8] + raw[16:]).hex()]
     return sorted(value) if kind == "set" else value
@@ -55,14 +60,19 @@ def pages(connection: Connection, database: int) -> Iterator[Page]:
     return _Scan(connection, database).pages()
 
 
+def _encoded(words: Sequence[bytes]) -> list[bytes]:
+    return [b"$%d\r\n%b\r\n" % (len(word), word) for word in words]
+
+
 def _for_each(command: Command, keys: Sequence[bytes]) -> bytes:
-    """Returns the requests for a command in which each key takes the place of the word KEY."""
-    request = encode([command]).replace(b"$3\r\nKEY\r\n", b"$%d\r\n%b\r\n")
-    return b"".join([request % (len(key), key) for key in keys])
+    """Returns the requests for a command in which each of these encoded keys takes the place of the word KEY."""
+    head, tail = encode([command]).split(b"$3\r\nKEY\r\n")
+    return head + (tail + head).join(keys) + tail if keys else b""
 
 
-def _with_words(words: Sequence[bytes]) -> bytes:
-    return b"*%d\r\n%b" % (len(words), b"".join([b"$%d\r\n%b\r\n" % (len(word), word) for word in words]))
+def _request(words: Sequence[bytes]) -> bytes:
+    """The words are encoded."""
+    return b"*%d\r\n%b" % (len(words), b"".join(words))
 
 
 class _Scan:
@@ -80,9 +90,10 @@ class _Scan:
         keys: list[bytes] = []
         while keys or cursor:
             is_one_command = usual == "string" and bool(keys) and not self._is_cluster
-            reads = _with_words([b"MGET", *keys]) if is_one_command else _for_each(read_of(usual, "KEY"), keys)
+            words = _encoded(keys)
+            reads = _request(_encoded([b"MGET"]) + words) if is_one_command else _for_each(read_of(usual, "KEY"), words)
             scan = encode([("SCAN", cursor.decode(), "COUNT", KEYS_PER_PAGE)] if cursor else [])
-            self._connection.send(reads + _for_each(("PEXPIRETIME", "KEY"), keys) + scan)
+            self._connection.send(reads + _for_each(("PEXPIRETIME", "KEY"), words) + scan)
             yield from ready
             count = 1 if is_one_command else len(keys)
             replies = self._connection.receive(count + len(keys) + bool(cursor), is_text=False)
@@ -104,20 +115,21 @@ class _Scan:
                 others.append(key)
             elif end_ms != GONE:
                 found[tried.kind].append((key, value, end_ms))
-        kinds = _checked(self._ask(_for_each(("TYPE", "KEY"), others), len(others)))
+        kinds = _checked(self._ask(_for_each(("TYPE", "KEY"), _encoded(others)), len(others)))
         for kind, group in itertools.groupby(sorted(zip(map(bytes.decode, kinds), others)), lambda pair: pair[0]):
             keys = [key for _, key in group]
-            replies = self._ask(_for_each(read_of(kind, "KEY"), keys) + _for_each(("PEXPIRETIME", "KEY"), keys), 2 * len(keys))
+            words = _encoded(keys)
+            replies = self._ask(_for_each(read_of(kind, "KEY"), words) + _for_each(("PEXPIRETIME", "KEY"), words), 2 * len(keys))
             found[kind] += [one for one in zip(keys, replies, _checked(replies[len(keys):])) if one[2] != GONE]
         return [_page_of(kind, rows) for kind, rows in found.items() if rows]
 
     def _with_extras(self, page: Page) -> Page:
         if page.kind == "array":
-            request = _for_each(("ARNEXT", "KEY"), page.keys)
+            request = _for_each(("ARNEXT", "KEY"), _encoded(page.keys))
         elif page.kind == "hash" and self._has_field_lives:
             # A hash whose last field has expired may still be there for a moment.
             page = _page_of(page.kind, [row for row in zip(page.keys, page.values, page.ends_ms) if row[1]])
-            request = b"".join(_with_words([b"HPEXPIRETIME", key, b"FIELDS", b"%d" % (len(value) // 2), *value[::2]])
+            request = b"".join(_request(_encoded([b"HPEXPIRETIME", key, b"FIELDS", b"%d" % (len(value) // 2), *value[::2]]))
                                for key, value in zip(page.keys, page.values))
         else:
             return page

@@ -4,11 +4,13 @@ The keys that Holdfast writes are listed. All others are one group, and all time
 """
 from __future__ import annotations
 
-import ast
+import binascii
+import itertools
 import json
+import marshal
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, BinaryIO, NamedTuple
 
 from holdfast_sdk import messages as pb
@@ -20,7 +22,7 @@ from valkey_nodes import Connection, as_map
 Kind = pb.Description.ObjectKind
 Object = pb.Objects.Object
 KINDS = [
-    Kind("string", "strings", "rows"), Kind("hash", "hashes", "rows"), Kind("field", "hashes", "rows"), Kind("list", "lists", "rows"),
+    Kind("string", "strings", "rows"), Kind("hash", "hashes", "rows"), Kind("list", "lists", "rows"),
     Kind("set", "sets", "rows"), Kind("zset", "sorted sets", "rows"), Kind("stream", "streams", "rows"),
     Kind("array", "arrays", "rows"),
     Kind("time to live", "times to live", "database"), Kind("consumer group", "consumer groups", "database"),
@@ -39,8 +41,7 @@ EXCLUDED = {
 EXCLUDED_NAMES = frozenset(" ".join(EXCLUDED.values()).split())
 ROUNDING_S = 2  # A script may save a time to live in whole seconds.
 LASTING_S = 10 * 86_400  # A key that expires sooner is none of Holdfast's.
-# The key, its database and its type; the kind and name of the part; when that expires, and its value.
-LINE = b"%r\t%d\t%b\t%b\t%b\t%d\t%r\n"
+MARSHAL_VERSION = 2  # Later ones write equal values in different ways, depending on which objects they share.
 
 
 class Part(NamedTuple):
@@ -66,13 +67,26 @@ def _decoded(value: Any) -> Any:
     return value.decode(errors="surrogateescape") if isinstance(value, bytes) else value
 
 
+def _lines(database: int, kind: str, part: Part, keys: Sequence[bytes], ends_ms: Iterable[int], values: Iterable[Any]) -> bytes:
+    """Returns a line for this part of each key: the key, its database and type, the part's kind and name, its end, and its value."""
+    middle = f"\t{database}\t{kind}\t{part.kind}\t{part.name}\t".encode()
+    texts = map(binascii.b2a_base64, map(marshal.dumps, values, itertools.repeat(MARSHAL_VERSION)))
+    return b"".join([b"%b%b%d\t%b" % fields for fields in zip(map(binascii.hexlify, keys), itertools.repeat(middle), ends_ms, texts)])
+
+
+def _value(field: bytes) -> Any:
+    return marshal.loads(binascii.a2b_base64(field))
+
+
 def _object(key: bytes, database: int, kind: str, part: Part) -> Object:
     name = quoted(_decoded(key)) + f" in database {database}" * bool(database)
     whole = "key" if database else kind if kind in (*READS, "stream") else "module key"
     if part.kind == "time to live":
         text = time.strftime("until %Y-%m-%d %H:%M:%S UTC", time.gmtime(part.end_ms / 1000))
+    elif part.kind:
+        text = part.value
     else:
-        text = brief(_decoded(part.value)) if part.kind in ("", "field") else part.value
+        text = brief(_decoded([field[:2] for field in part.value] if kind == "hash" else part.value))
     return Object(part.kind, part.name, f"{whole} {name}", text) if part.kind else Object(whole, name, "", text)
 
 
@@ -90,18 +104,28 @@ def _parts_of_stream(stream: dict[str, Any], end_ms: int) -> Iterator[Part]:
 
 
 def _parts_of_hash(held: list[bytes], end_ms: int, field_ends_ms: list[int]) -> Iterator[Part]:
-    """A field with a time to live is a part of its own. A hash that has no other fields ends with the last of them."""
+    """A field that expires has that moment after its value. A hash that has no other fields ends with the last of them."""
     def earlier(field_end_ms: int) -> int:
         return field_end_ms if end_ms == NEVER else min(end_ms, field_end_ms)
 
-    lasting: list[bytes] = []
-    for field, value, field_end_ms in zip(held[::2], held[1::2], field_ends_ms):
-        if field_end_ms == NEVER:
-            lasting += field, value
-        elif field_end_ms != GONE:
-            yield Part("field", quoted(_decoded(field)), earlier(field_end_ms), value)
-            yield Part("time to live", f"of the field {quoted(_decoded(field))}", earlier(field_end_ms))
-    yield Part("", "", end_ms if lasting else earlier(max(0, *field_ends_ms)), canonical("hash", lasting))
+    fields = sorted(field for field in zip(held[::2], held[1::2], field_ends_ms) if field[2] != GONE)
+    for name, _, field_end_ms in fields:
+        if field_end_ms != NEVER:
+            yield Part("time to live", f"of the field {quoted(_decoded(name))}", earlier(field_end_ms))
+    if fields:
+        yield Part("", "", end_ms if NEVER in field_ends_ms else earlier(max(field_ends_ms)),
+                   [field[:2] if field[2] == NEVER else field for field in fields])
+
+
+def _has_expired(end_ms: int) -> bool:
+    return end_ms != NEVER and end_ms / 1000 - ROUNDING_S <= time.time()
+
+
+def _has_same_fields(expected: bytes, seen: bytes) -> bool:
+    """Takes the values of two lines of a hash."""
+    values = {name: value for name, value, *_ in _value(seen)}
+    return values == {name: value for name, value, *end_ms in _value(expected)
+                      if name in values or not any(map(_has_expired, end_ms))}
 
 
 def _parts(page: Page, i: int) -> Iterator[Part]:
@@ -128,17 +152,18 @@ class Expiring(Layout):
 
     def member(self, line: bytes) -> Object:
         key, database, kind, part, name, end_ms, value = line.decode().split("\t")
-        return _object(ast.literal_eval(key), int(database), kind, Part(part, name, int(end_ms), ast.literal_eval(value)))
+        return _object(bytes.fromhex(key), int(database), kind, Part(part, name, int(end_ms), _value(value.encode())))
 
     def is_equal(self, expected: bytes | None, seen: bytes | None) -> bool:
         if expected is None:
             return False
-        _, end_ms, value = expected.rsplit(b"\t", 2)
+        _, _, kind, _, _, end_ms, value = expected.split(b"\t")
         if seen is None:
-            return int(end_ms) != NEVER and int(end_ms) / 1000 - ROUNDING_S <= time.time()
+            return _has_expired(int(end_ms))
         _, seen_end_ms, seen_value = seen.rsplit(b"\t", 2)
-        is_in_time = -ROUNDING_S <= (int(seen_end_ms) - int(end_ms)) / 1000 <= time.time() - self._began + ROUNDING_S
-        return value == seen_value and (is_in_time or self.kind != "time to live")
+        if self.kind == "time to live":
+            return -ROUNDING_S <= (int(seen_end_ms) - int(end_ms)) / 1000 <= time.time() - self._began + ROUNDING_S
+        return value == seen_value or kind == b"hash" and _has_same_fields(value, seen_value)
 
 
 class Survey:
@@ -154,9 +179,6 @@ class Survey:
         def write(values: BinaryIO, lives: BinaryIO) -> None:
             for connection, database in databases:
                 for page in pages(connection, database):
-                    if "time to live" in self._kinds:
-                        lives.write(b"".join([LINE % (key, database, page.kind.encode(), b"time to live", b"", end_ms, "")
-                                              for key, end_ms in zip(page.keys, page.ends_ms) if end_ms != NEVER]))
                     objects.extend(self._write(page, database, values, lives))
 
         def write_both(lives: BinaryIO) -> None:
@@ -166,10 +188,11 @@ class Survey:
 
     def _write(self, page: Page, database: int, values: BinaryIO, lives: BinaryIO) -> list[Object]:
         """Writes the lines of a page, and returns the objects that are listed instead."""
-        kind = page.kind.encode()
+        if "time to live" in self._kinds and page.ends_ms.count(NEVER) < len(page.keys):
+            keys, ends_ms = zip(*(pair for pair in zip(page.keys, page.ends_ms) if pair[1] != NEVER))
+            lives.write(_lines(database, page.kind, Part("time to live", "", NEVER), keys, ends_ms, itertools.repeat("")))
         if page.kind != "stream" and not page.extras and not any(map(self._own_keys.match, page.keys)):
-            values.write(b"".join([LINE % (key, database, kind, b"", b"", end_ms, canonical(page.kind, held))
-                                   for key, held, end_ms in zip(page.keys, page.values, page.ends_ms)]))
+            values.write(_lines(database, page.kind, Part("", "", NEVER), page.keys, page.ends_ms, page.canonical_values()))
             return []
         objects = []
         for i, key in enumerate(page.keys):
@@ -178,7 +201,7 @@ class Survey:
                 if part.kind != "time to live" and is_lasting and self._own_keys.match(key):
                     objects.append(_object(key, database, page.kind, part))
                 elif not part.kind or part.kind in self._kinds:
-                    line = LINE % (key, database, kind, part.kind.encode(), part.name.encode(), part.end_ms, part.value)
+                    line = _lines(database, page.kind, part, [key], [part.end_ms], [part.value])
                     (lives if part.kind == "time to live" else values).write(line)
         return objects
 

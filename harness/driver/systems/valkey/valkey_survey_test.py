@@ -75,6 +75,10 @@ class SurveyTest(unittest.TestCase):
         self.assertEqual(self.differing("SET k v EX 1", "PING"), [])
         self.assertEqual(self.differing("SET k v EX 3600", "PING"), ["string", "time to live"])
 
+    def test_only_a_hyperloglog_has_a_cached_count(self) -> None:
+        self.assertEqual(self.differing("PFADD k a; PFCOUNT k", "PFADD k a"), [])
+        self.assertEqual(self.differing("SET k HYLLAND-12345678", "SET k HYLLAND-99999999"), ["string"])
+
     def test_one_of_many_keys_of_mixed_types_is_found(self) -> None:
         makes = ["SET k{} v", "HSET k{} a 1 b 2", "RPUSH k{} a b", "SADD k{} a b", "ZADD k{} inf a 1 b"]
         for usual, change, kind in ((0, "APPEND k0 w", "string"), (1, "HSET k1 b 3", "hash"), (1, "LSET k2 1 c", "list"),
@@ -95,7 +99,8 @@ class Redis8Test(SurveyTest):
     def test_fields_have_their_own_times_to_live(self) -> None:
         fields = "HSET h a 1 b 2; HEXPIRE h {} FIELDS 1 a"
         self.assertEqual(self.differing(fields.format(1), "HSET h b 2"), [])
-        self.assertEqual(self.differing(fields.format(3600), "HSET h b 2"), ["field", "time to live"])
+        self.assertEqual(self.differing(fields.format(3600), "HSET h b 2"), ["hash", "time to live"])
+        self.assertEqual(self.differing(fields.format(3600), "HSET h a 1 b 2"), ["time to live"])
         self.assertEqual(self.differing(fields.format(3600), fields.format(60)), ["time to live"])
 
 
