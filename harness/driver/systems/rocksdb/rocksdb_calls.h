@@ -44,7 +44,7 @@ class Calls {
     if (name == "drop") return db_.Drop(words.Take());
     if (name == "outline") return PrintOutline("", out);
     const std::string family = words.Take();
-    if (name == "page") return PrintPage(db_.Get(family), words.Take(), out);
+    if (name == "page") return PrintPage(family, words.Take(), out);
     name == "create" ? db_.Create(family, words.TakeIfAny()) : RunOnFamily(name, db_.Get(family), words);
   }
 
@@ -153,16 +153,19 @@ class Calls {
     return value;
   }
 
-  // page FAMILY FIRST prints the keys from FIRST on with their values, a tab between them, for about a megabyte.
-  void PrintPage(const Family& family, const std::string& first, std::ostream& out) const {
+  // page FAMILY FIRST prints about a megabyte of rows from the key FIRST on, each as FAMILY:KEY, a tab and the value.
+  void PrintPage(const std::string& name, const std::string& first, std::ostream& out) const {
     constexpr size_t kPageBytes = 1 << 20;
+    const Family family = db_.Get(name);
+    const std::string head = Escaped(name) + ":";
     rocksdb::ReadOptions options;
     options.total_order_seek = true;
     options.fill_cache = false;
     const std::unique_ptr<rocksdb::Iterator> row(db_->NewIterator(options, family.get()));
     std::string page;
     for (row->Seek(first); row->Valid() && page.size() < kPageBytes; row->Next()) {
-      page.append(Escaped(row->key().ToString())).append("\t").append(Escaped(ValueOf(*row))).append("\n");
+      page.append(head).append(Escaped(row->key().ToString())).append("\t");
+      page.append(Escaped(ValueOf(*row))).append("\n");
     }
     Check(row->status());
     out << page;

@@ -150,7 +150,7 @@ class Points(unittest.TestCase):
             server.ask("write " + write)
             fingerprints += [one.fingerprint for one in survey(server, groups).objects if one.is_group]
         answer = groups.contrast(pb.Contrast(*fingerprints))
-        self.assertEqual((answer.expected, [one.seen and one.seen.name for one in answer.members]), (3001, ["k2999"]))
+        self.assertEqual((answer.expected, [one.seen and one.seen.name for one in answer.members]), (3001, ["default:k2999"]))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,6 @@
 """The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read."""
 from __future__ import annotations
 
-import functools
 import random
 from collections.abc import Iterator
 from typing import BinaryIO
@@ -23,14 +22,14 @@ POPULATE = [
 CHANGES = ["write put default note<5> v<1000>", "write delete default note<5>", "write merge default notes <10>",
            "flush <default|orders|balances>", "compact <default|orders|balances> % %FF"]
 ORDERS_KEPT = 10
-CHANGING = ("orders", "balances")  # Their rows are listed, and each other family is a group.
+CHANGING = ("orders", "balances")  # Their rows are listed, and those of all other families are one group.
 
 
 def commit(server: Connection, n: int) -> pb.Objects:
     server.ask(f"transaction - put orders o{n} {n} put balances b{n % 8} {n} delete orders o{n - ORDERS_KEPT}")
-    return pb.Objects([pb.Objects.Object("row", f"o{n}", "family orders", str(n)),
-                       pb.Objects.Object("row", f"b{n % 8}", "family balances", str(n)),
-                       pb.Objects.Object("row", f"o{n - ORDERS_KEPT}", "family orders", is_gone=True)])
+    return pb.Objects([pb.Objects.Object("row", f"orders:o{n}", value=str(n)),
+                       pb.Objects.Object("row", f"balances:b{n % 8}", value=str(n)),
+                       pb.Objects.Object("row", f"orders:o{n - ORDERS_KEPT}", is_gone=True)])
 
 
 def change(server: Connection, seed: int) -> str:
@@ -42,23 +41,22 @@ def change(server: Connection, seed: int) -> str:
 
 
 def survey(server: Connection, groups: Groups) -> pb.Objects:
+    def write(file: BinaryIO) -> None:
+        for family in [one.name for one in objects if one.kind == "family"]:
+            for page in _pages(server, family):
+                if family in CHANGING:
+                    objects.extend(listed(layout, map(str.encode, page)))
+                else:
+                    file.write("\n".join([*page, ""]).encode())
+
     objects = [pb.Objects.Object(kind, name) for kind, _, name in (key.partition(": ") for key in server.pairs("outline"))]
-    for family in [one.name for one in objects if one.kind == "family"]:
-        layout = Layout("row", f"family {family}")
-        if family in CHANGING:
-            objects += listed(layout, (line.encode() for page in _pages(server, family) for line in page))
-        else:
-            objects += groups.read(layout, functools.partial(_write, _pages(server, family)))
-    return pb.Objects(objects)
+    layout = Layout("row", "")
+    return pb.Objects(groups.read(layout, write) + objects)
 
 
 def _pages(server: Connection, family: str) -> Iterator[list[str]]:
     first = "%"
     while page := server.ask(f"page {family} {first}"):
         yield page
-        last = page[-1].partition("\t")[0]
+        last = page[-1][len(family) + 1:].partition("\t")[0]
         first = ("" if last == "%" else last) + "%00"
-
-
-def _write(pages: Iterator[list[str]], file: BinaryIO) -> None:
-    file.writelines("\n".join([*page, ""]).encode() for page in pages)

@@ -49,11 +49,9 @@ inline std::string Escaped(const std::string& bytes) {
   constexpr char kDigits[] = "0123456789ABCDEF";
   std::string word(3 * bytes.size(), '%');
   char* out = word.data();
-  // The server is built without optimization, where plain pointers are many times as fast as iterators.
-  for (const char* in = bytes.data(), *end = in + bytes.size(); in != end; ++in) {
-    const auto c = static_cast<unsigned char>(*in);
+  for (const unsigned char c : bytes) {
     if (c > ' ' && c < 127 && c != '%' && c != '*') {
-      *out++ = *in;
+      *out++ = static_cast<char>(c);
     } else {
       out[1] = kDigits[c / 16];
       out[2] = kDigits[c % 16];
