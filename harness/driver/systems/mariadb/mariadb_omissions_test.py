@@ -286,11 +286,13 @@ class ReaderTest(unittest.TestCase):
 
     def test_a_default_that_a_dump_loses_is_a_known_defect(self) -> None:
         server = self.servers[0]
-        server.create("CREATE TABLE t (a varchar(5) DEFAULT 'a😀', b varchar(5) DEFAULT '?')")
+        server.create("CREATE TABLE t (a varchar(5) DEFAULT 'a😀', b varchar(5) DEFAULT '?', c float DEFAULT 1.2345678, "
+                      "d float DEFAULT 0.1)")
         original = server.read()
         self.assertEqual(server.restore(server.dump()), [])
         fingerprints = [one.fingerprint for one in original + server.read() if one.kind == "literal"]
-        self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members], [LOSES_CHARACTERS])
+        self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members],
+                         [LOSES_CHARACTERS, ROUNDS_FLOAT])
 
     def test_provided_accounts_are_those_of_the_original(self) -> None:
         of_mysql = "CREATE USER u IDENTIFIED BY 'sample' PASSWORD EXPIRE ACCOUNT LOCK COMMENT 'é';\nCREATE ROLE r;\nGRANT r TO u"

@@ -17,7 +17,7 @@ from holdfast_sdk.messages import Objects
 from mariadb_catalogues import OF_ACCOUNTS, OF_SERVER, is_excluded, records
 from mariadb_cluster import Connection, Rejected, query
 from mariadb_definitions import BEYOND_BMP, Definition, Definitions
-from mariadb_rows import SECRET, SESSION, TableRows
+from mariadb_rows import ROUNDS_FLOAT, SECRET, SESSION, TableRows, is_rounded
 from mariadb_survey import quoted, shown, unquoted
 
 Object = Objects.Object
@@ -34,9 +34,12 @@ class TimeZone(Layout):
 
 
 class Literals(Layout):
-    """Those defaults and members of ENUM and SET in a table that its definition shows with a question mark, as they really are."""
+    """Those defaults and members of ENUM and SET in a table that its definition rounds or shows with a question mark."""
 
     def defect(self, expected: bytes, seen: bytes) -> str:
+        was, now = (line.rpartition(b"\t")[2] for line in (expected, seen))
+        if not was.startswith(b'"') and not now.startswith(b'"'):
+            return ROUNDS_FLOAT if is_rounded(was, now) else ""
         return LOSES_CHARACTERS if re.sub(BEYOND_BMP, "?", expected.decode(errors="replace")).encode() == seen else ""
 
 
@@ -129,6 +132,8 @@ class _Reading:
         """Stores each literal in a temporary copy of its column, since DEFAULT() may give NULL for a table without rows."""
         lines, copy = [], f"{quoted(database)}.`holdfast literals`"
         for column, text in table.columns.items():
+            if re.match(r"float[^']* DEFAULT '?-?\d", text):
+                lines += self._default_of_float(table, column)
             literals = {"default": "DEFAULT"} if re.match(r"(char|varchar|enum|set)\(.*? DEFAULT '([^']|'')*\?", text) else {}
             if listing := re.match(r"(enum|set)\(((?:'[^']*'|,)*)\)", text):
                 literals |= {f"member {i + 1}": str(i + 1 if listing[1] == "enum" else 1 << i)
@@ -142,6 +147,13 @@ class _Reading:
                 lines.append(f"{name} of {_in_one_line(unquoted(column))}\t{_in_one_line(stored or '')}\n")
         if content := "".join(lines).encode():
             self.found.objects += self._reader.groups.read(Literals("literal", f"table {table.name}"), lambda file: file.write(content))
+
+    def _default_of_float(self, table: survey.Table, column: str) -> list[str]:
+        """A copy of the column has the rounded default. So nothing shows that of a NOT NULL column in a table without rows."""
+        value = f"DEFAULT({column}) + 0e0"
+        rows = (query(self._connection, f"SELECT {value} FROM {table.sql} LIMIT 1")
+                or query(self._connection, f"SELECT {value}, COUNT(*) FROM {table.sql}"))
+        return [] if rows[0][0] is None else [f"default of {_in_one_line(unquoted(column))}\t{rows[0][0]}\n"]
 
     def _add_rows(self, table: survey.Table, plain_name: str, rows: TableRows) -> str:
         """Returns the damage that CHECK TABLE finds."""

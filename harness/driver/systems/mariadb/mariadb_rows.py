@@ -59,9 +59,9 @@ class TableRows(Rows):
 
     def defect(self, expected: bytes, seen: bytes) -> str:
         old, new = expected.split(b"\t"), seen.split(b"\t")
-        is_rounded = len(old) == len(new) and all(was == now or kind == "float" and _is_rounded(was, now)
-                                                  for kind, was, now in zip(self._types, old, new))
-        return ROUNDS_FLOAT if is_rounded else ""
+        is_defect = len(old) == len(new) and all(was == now or kind == "float" and is_rounded(was, now)
+                                                 for kind, was, now in zip(self._types, old, new))
+        return ROUNDS_FLOAT if is_defect else ""
 
 
 def _finish(tool: subprocess.Popen[bytes], statements: str, deadline: float) -> None:
@@ -101,5 +101,5 @@ def _escaped(field: bytes | None) -> bytes:
     return field.replace(b"\\", b"\\\\").replace(b"\0", b"\\0").replace(b"\t", b"\\t").replace(b"\n", b"\\n")
 
 
-def _is_rounded(was: bytes, now: bytes) -> bool:
+def is_rounded(was: bytes, now: bytes) -> bool:
     return b"NULL" not in (was, now) and struct.pack("f", float(f"{float(was):.6g}")) == struct.pack("f", float(now))
