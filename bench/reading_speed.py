@@ -2,7 +2,8 @@
 """reading_speed.py HOLDFAST SYSTEM ROWS [FLAG...]: compares one reading of a database by Holdfast with the system's own dump.
 
 It runs a plan whose --load adds the rows and then times the dump. This program stands between Holdfast and the driver, where it
-times the next `survey` and notes the most memory that the driver has used by then. FLAGs are for `holdfast run`.
+times each `survey` and notes the most memory that the driver has used. The longest reading counts.
+FLAGs are for `holdfast run`.
 """
 from __future__ import annotations
 
@@ -76,7 +77,7 @@ def commands(system: str, rows: int) -> tuple[str, str]:
 
 
 def relay(driver: str, folder: Path) -> int:
-    """Passes the lines of the protocol on, and writes the figures of the first survey after the load to a file."""
+    """Passes the lines of the protocol on, and writes the figures of each survey to a file."""
     process = subprocess.Popen([driver], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert process.stdin and process.stdout
     began: dict[str, float] = {}
@@ -84,7 +85,7 @@ def relay(driver: str, folder: Path) -> int:
     def pass_requests(requests: IO[bytes]) -> None:
         with requests:
             for line in sys.stdin.buffer:
-                if "survey" in (request := json.loads(line)) and (folder / "times").exists():
+                if "survey" in (request := json.loads(line)):
                     began[str(request["id"])] = time.monotonic()
                 requests.write(line)
                 requests.flush()
@@ -92,9 +93,10 @@ def relay(driver: str, folder: Path) -> int:
     threading.Thread(target=pass_requests, args=[process.stdin], daemon=True).start()
     for line in process.stdout:
         answer = json.loads(line)
-        if str(answer["id"]) in began and answer["outcome"] == "ok" and not (folder / "reading").exists():
+        if str(answer["id"]) in began and answer["outcome"] == "ok":
             kilobytes = re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{process.pid}/status").read_text("ascii"))[0]
-            (folder / "reading").write_text(f"{time.monotonic() - began[str(answer['id'])]} {kilobytes}", "ascii")
+            with (folder / "readings").open("a", encoding="ascii") as file:
+                print(time.monotonic() - began[str(answer["id"])], kilobytes, file=file)
         sys.stdout.buffer.write(line)
         sys.stdout.buffer.flush()
     os._exit(process.wait())
@@ -110,17 +112,20 @@ def main(holdfast: str, system: str, rows: str, *flags: str) -> int:
         (folder / "driver").chmod(0o755)
         (folder / "plan").write_text(PLAN + 'settings { name: "topology" value: "replicas" }' * (system in ("redis", "valkey")))
         fill, dump = commands(system, int(rows))
-        load = f"set -e; dump={name}/dump; {fill}; date +%s.%N >{name}/times; {dump}; date +%s.%N >>{name}/times"
-        # The backup fails, which ends the plan after its first reading.
+        # Holdfast tries the load once before the plan. A file in the sandbox makes it load again, so that first time is skipped.
+        skip = f"touch /var/log/loaded; [ -e {name}/tried ] || {{ touch {name}/tried; exit; }}"
+        load = f"set -e; {skip}; dump={name}/dump; {fill}; date +%s.%N >{name}/times; {dump}; date +%s.%N >>{name}/times"
+        # The backup fails, which ends the plan without a restore.
         done = subprocess.run([os.path.abspath(holdfast), "run", f"--system={name}/driver", "--plan=plan", f"--load={load}", "--save=false",
                                "--restore=false", f"--writable={name}", "--faults=none", "--no-minimize", "--repeat=0",
                                "--plan-timeout=3600", *flags], cwd=name, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               check=False)
-        if not (folder / "reading").exists():
+        if not (folder / "readings").exists() or not (folder / "times").exists():
             print(done.stdout)
             return 2
         begin, end = map(float, (folder / "times").read_text("ascii").split())
-        reading, kilobytes = map(float, (folder / "reading").read_text("ascii").split())
+        figures = list(map(float, (folder / "readings").read_text("ascii").split()))
+        reading, kilobytes = max(figures[::2]), max(figures[1::2])
     print(f"{system}, {int(rows):,} rows: the dump takes {end - begin:.2f} s, and a reading {reading:.2f} s, "
           f"which is {reading / (end - begin):.2f} times as long; the driver uses {kilobytes / 1024:.0f} MiB")
     return 0

@@ -70,9 +70,10 @@ class Sqlite(Pairs):
 
     def test_a_table_may_need_a_collation_of_the_application(self) -> None:
         make = ("import os, sqlite3; c = sqlite3.connect(os.environ['SQLITE_DATABASE']); c.create_collation('own', lambda a, b: 0); "
-                "c.executescript('CREATE TABLE mine (id PRIMARY KEY, a COLLATE own UNIQUE, b); INSERT INTO mine VALUES (1, 2, 3)')")
+                "c.executescript('CREATE TABLE mine (id PRIMARY KEY, a COLLATE own UNIQUE, b); INSERT INTO mine VALUES (1, 2, 3);"
+                "CREATE TABLE keyed (a COLLATE own PRIMARY KEY) WITHOUT ROWID')")
         load = f'--load=python3 -c "{make}"'
-        expect_pass(self.verdict(load), "indexes of the table mine were not checked")
+        expect_pass(self.verdict(load), "table mine needs a collation", "rows of the table keyed were not compared")
         self.expect(self.verdict(load, restore=f"{{}}; {SQL} 'UPDATE mine SET b = 4'"), "restore.rows-differ", "mine")
 
     def test_the_load_runs_once_for_a_campaign(self) -> None:

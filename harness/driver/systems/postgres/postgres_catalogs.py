@@ -77,6 +77,8 @@ FIRST_OWN = 16384  # Objects with lower numbers come from initdb.
 _IS_SHOWN_RELATION = """relkind NOT IN ('t', 'c') AND relpersistence != 't' AND relnamespace != 'pg_toast'::regnamespace
   AND t.oid NOT IN (SELECT indexrelid FROM pg_index WHERE NOT indisvalid AND relkind = 'i')"""
 _TYPE_OF_RELATION = "(SELECT reltype FROM pg_class WHERE oid = attrelid AND relkind = 'c')"
+_HAS_MADE_UP_NAME = """rtrim(conname, '0123456789') = (SELECT format('%s_%s_not_null', relname, attname)
+  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE c.oid = conrelid AND attnum = conkey[1])"""
 _COMMENTS_OF_INITDB = "'standard public schema', 'default administrative connection database'"
 
 OF_DATABASE = {
@@ -98,7 +100,7 @@ OF_DATABASE = {
     "pg_inherits": _of_relation("inhrelid", label="(rank() OVER (PARTITION BY inhrelid ORDER BY inhseqno))::text", uses="inhseqno"),
     # The server makes up the names of the foreign keys that it copies to partitions, and of most not-null constraints.
     "pg_constraint": Catalog("constraint", where="contype != 'f' OR conparentid = 0",
-                             name="CASE WHEN contype = 'n' AND (conname ~ '_not_null[0-9]*$' OR coninhcount > 0) "
+                             name=f"CASE WHEN contype = 'n' AND ({_HAS_MADE_UP_NAME} OR coninhcount > 0) "
                                   "THEN pg_get_constraintdef(t.oid) ELSE quote_ident(conname) END",
                              parent="CASE conrelid WHEN 0 THEN 'pg_type' ELSE 'pg_class' END::regclass, greatest(conrelid, contypid)",
                              uses="conname connamespace conrelid contypid"),

@@ -178,6 +178,10 @@ class ReaderTest(ServerTest):
         self.assertEqual(self.server.restore(self.server.dump()), [])
         self.assertEqual(omissions.differences(original, self.server.read(), self.server.groups), [])
 
+    def test_the_name_that_a_user_gives_to_a_not_null_constraint_counts(self) -> None:
+        differences = self.differences("CREATE TABLE t (a int CONSTRAINT a_not_null NOT NULL);", "CREATE TABLE t (a int NOT NULL);")
+        self.assertEqual(bool(differences), MAJOR >= 18)  # Older versions do not store it.
+
     def test_a_namespace_has_all_attributes_of_its_own_objects_only(self) -> None:
         self.server.create("""CREATE SCHEMA s1; CREATE SCHEMA s2; CREATE TABLE s1.t (a int NOT NULL DEFAULT 4); CREATE TABLE s2.t ();
             CREATE POLICY k1 ON s1.t USING (true); COMMENT ON POLICY k1 ON s1.t IS 'kept'; SELECT lo_create(1000), lo_create(2000);""")

@@ -43,6 +43,8 @@ SEQUENCES = "SELECT json_array(name, seq) FROM sqlite_sequence WHERE rowid IN (S
 EXACT = ("CASE typeof(@) WHEN 'integer' THEN @ WHEN 'text' THEN json_quote(@ || '') "
          "WHEN 'real' THEN 'r' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
 TOKEN = re.compile(r"""--[^\n]*|/\*.*?(?:\*/|\Z)|('(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*]|\w+|\S)""", re.DOTALL)
+# The last is said of a table without rowids whose key has an unknown collation.
+NEEDS_APPLICATION = "no such collation sequence|(unknown|no such) function|no query solution"
 NUL_DEFECT = "The program sqlite3 writes a text only up to its first NUL character, in .dump and in every other output."
 
 
@@ -73,7 +75,7 @@ def _check_integrity(shell: Shell, argument: str, deadline: float) -> bool:
     try:
         complaints = shell.run(check, deadline)
     except Rejected as error:
-        if re.search("no such collation sequence|(unknown|no such) function", str(error)):
+        if re.search(NEEDS_APPLICATION, str(error)):
             return False
         raise
     if complaints != ["ok"]:
@@ -92,10 +94,10 @@ class Survey:
     def read(self, shell: Shell, deadline: float) -> Iterator[Object]:
         schema = [entry for entry in map(json.loads, shell.run(OBJECTS, deadline)) if entry[1] not in EXCLUDED_NAMES]
         if not _check_integrity(shell, "2", deadline):
-            for name in (name for kind, name, _, _ in schema if kind == "table"):
+            for name in ["sqlite_schema", *(name for kind, name, _, _ in schema if kind == "table")]:
                 if not _check_integrity(shell, _quoted(name, "'"), deadline):
-                    self.notes.add(f"The indexes of the table {name} were not checked, since it needs a collation or a function "
-                                   "that only your application has.")
+                    self.notes.add(f"The table {name} needs a collation or a function that only your application has. So its "
+                                   "indexes were not checked, nor whether a page of the file has two uses or none.")
         if self.first_schema is None:
             self.first_schema = [sql for _, name, sql, is_shadow in schema if name != "sqlite_sequence" and not is_shadow]
         yield from (Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in HEADER_FIELDS)
@@ -126,7 +128,13 @@ class Survey:
         if module == "dbstat" or is_text_search and re.search(r"content = (''|\"\")", " ".join(words)):
             return index
         layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
-        return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]
+        try:
+            return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]
+        except Rejected as error:
+            if not re.search(NEEDS_APPLICATION, str(error)):
+                raise
+            self.notes.add(f"The rows of the table {table} were not compared, since only your application can read them.")
+            return index
 
     def _shadow(self, shell: Shell, name: str, sql: str, deadline: float) -> Iterator[Object]:
         """A shadow table is a part of its virtual table, through which that with the rows is read."""
@@ -140,8 +148,12 @@ class Survey:
 
     @staticmethod
     def _select(shell: Shell, table: str, deadline: float, with_rowid: bool = False) -> tuple[Rows, Callable[[str], str]]:
-        """Returns the layout of the table's lines, and what makes of a condition the text that prints them."""
-        info = shell.run(f"SELECT json_array(name, pk) FROM pragma_table_xinfo({_quoted(table, chr(39))}) WHERE hidden != 1;", deadline)
+        """Returns the layout of the table's lines, and what makes of a condition the text that prints them.
+
+        A virtual column is left out: it is not stored, and may need a function of the application.
+        """
+        info = shell.run(f"SELECT json_array(name, pk) FROM pragma_table_xinfo({_quoted(table, chr(39))}) WHERE hidden IN (0, 3);",
+                         deadline)
         columns = [("rowid", 1)] * with_rowid + list(map(json.loads, info))
         values = ", ".join(EXACT.replace("@", _quoted(name)) for name, _ in columns)
         return (TableRows(table, [name for name, _ in columns], [name for name, is_key in columns if is_key]),
