@@ -33,6 +33,10 @@ class Page(NamedTuple):
     # For an array, where it inserts next. For a hash, when its fields expire; the list is empty if no field of the database does.
     extras: list[Any]
 
+    def only(self, is_kept: list[bool]) -> Page:
+        keys, values, ends_ms, extras = (list(itertools.compress(column, is_kept)) for column in self[1:])
+        return Page(self.kind, keys, values, ends_ms, extras)
+
     def canonical_values(self) -> list[Any]:
         is_plain = self.kind == "string" and b"HYLL" not in b"".join(self.values)
         return self.values if is_plain else [canonical(self.kind, value) for value in self.values]

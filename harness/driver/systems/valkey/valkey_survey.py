@@ -191,9 +191,11 @@ class Survey:
         if "time to live" in self._kinds and page.ends_ms.count(NEVER) < len(page.keys):
             keys, ends_ms = zip(*(pair for pair in zip(page.keys, page.ends_ms) if pair[1] != NEVER))
             lives.write(_lines(database, page.kind, Part("time to live", "", NEVER), keys, ends_ms, itertools.repeat("")))
-        if page.kind != "stream" and not page.extras and not any(map(self._own_keys.match, page.keys)):
-            values.write(_lines(database, page.kind, Part("", "", NEVER), page.keys, page.ends_ms, page.canonical_values()))
-            return []
+        if page.kind != "stream" and not page.extras:  # Then a key has no parts, and all but Holdfast's are written at once.
+            is_own = list(map(bool, map(self._own_keys.match, page.keys)))
+            others = page.only([not one for one in is_own]) if any(is_own) else page
+            values.write(_lines(database, page.kind, Part("", "", NEVER), others.keys, others.ends_ms, others.canonical_values()))
+            page = page.only(is_own if any(is_own) else [])
         objects = []
         for i, key in enumerate(page.keys):
             for part in _parts(page, i):
