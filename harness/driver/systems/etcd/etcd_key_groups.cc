@@ -18,10 +18,10 @@ using Member = KeyGroups::Member;
 // The server tells the rest of a lease in whole seconds.
 constexpr int64_t kLeaseRoundingS = 2;
 constexpr size_t kValueBytesShown = 60;
-// Of the members that are missing, of those too many, and of those that have changed.
+// An answer lists at most so many missing members, so many extra ones, and so many changed ones.
 constexpr int kListedMax = 1000;
 
-// A member is stored as this, its key and its value.
+// In a file, each member begins with this header. Its key and its value follow.
 struct Head {
   uint64_t key_bytes;
   uint64_t value_bytes;

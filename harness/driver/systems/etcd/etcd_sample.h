@@ -1,7 +1,8 @@
 // The sample database on which a user's backup commands are tested: what it holds, how it changes, and how it is read.
 //
-// The keys that transactions change are listed, and all others are groups of etcd_key_groups.h. Thread rule: any
-// thread.
+// The keys that transactions change are listed, and all others are groups of etcd_key_groups.h.
+//
+// Thread rule: any thread may call it, but only one survey may run at a time.
 
 #ifndef HARNESS_DRIVER_SYSTEMS_ETCD_ETCD_SAMPLE_H_
 #define HARNESS_DRIVER_SYSTEMS_ETCD_ETCD_SAMPLE_H_

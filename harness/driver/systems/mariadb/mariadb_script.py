@@ -69,7 +69,7 @@ content() {
 END
   client -P "$1" -e 'FLUSH LOCAL TABLES'
 }"""
-# What a script prints of views and stored programs: kind, name and value. The parameter is the database.
+# A script prints the kind, name and value of views and stored programs with these queries. The parameter is the database.
 PROGRAMS = [
     "SELECT 'view', table_name, CONCAT_WS(' ', definer, security_type, {algorithm}check_option, view_definition) "
     "FROM information_schema.views WHERE table_schema = %s",

@@ -69,7 +69,7 @@ content() {
 END
   done | LC_ALL=C sort
 }"""
-# What a script prints of each kind. It is short enough for a report to the makers, and has only what defects have changed.
+# A script prints these attributes of each kind. They are fewer than the driver compares, so that it is short enough for a bug report.
 DEFINITIONS = """
 WITH n AS (SELECT oid, nspname FROM pg_namespace WHERE nspname ~ '^s[0-9]+$'),
 r AS (SELECT c.*, c.oid::regclass::text AS name FROM pg_class c JOIN n ON n.oid = relnamespace)
