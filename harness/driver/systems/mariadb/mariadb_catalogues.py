@@ -61,7 +61,7 @@ OF_ACCOUNTS = {
 EXCLUDED = {
     "It comes with the server's programs or settings, which are no part of a backup.":
         "all_plugins plugins engines character_sets collations collation_character_set_applicability keywords sql_functions key_caches "
-        "*_variables spatial_ref_sys st_units_of_measure mysql.help_* *:*_catalog *:catalog_name",
+        "optimizer_costs *_variables spatial_ref_sys st_units_of_measure mysql.help_* *:*_catalog *:catalog_name",
     "It shows what the server or a session does at the moment.":
         "processlist profiling optimizer_trace *_status thread_pool_* enabled_roles columns:privileges mysql.general_log mysql.slow_log",
     "It holds statistics, which the server can compute again.":
@@ -77,13 +77,13 @@ EXCLUDED = {
     "It lists earlier passwords. No statement can restore them, and each CREATE USER adds one.": "mysql.password_history",
     "It follows from the tables of accounts, or from SHOW GRANTS.":
         "*_privileges applicable_roles administrable_role_authorizations role_*_grants user_attributes mysql.global_priv:access "
-        "mysql.tables_priv:column_priv",
+        "mysql.tables_priv:column_priv users",
     "It follows from definitions that are compared, and may depend on the order in which they were made.":
         "view_*_usage json_duality_view_* geometry_columns columns:column_key views:is_updatable statistics:nullable "
         "referential_constraints:unique_constraint_*",
     "SHOW CREATE, which is compared, has it more exactly.":
         "mysql.proc mysql.event check_constraints tables:auto_increment tables:create_options routines:routine_definition "
-        "events:event_definition columns:column_default",
+        "events:event_definition columns:column_default periods key_period_usage sequences",
     "It counts how often a sequence has begun again, which has no effect on its values.": "sequence:cycle_count",
 }
 
