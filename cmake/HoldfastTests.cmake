@@ -73,6 +73,8 @@ function(holdfast_command_test name)
   add_test(NAME ${name} COMMAND ${HOLDFAST_TEST_LAUNCHER} ${ARG_COMMAND})
   holdfast_test_properties(properties "${ARG_LABELS}" "${ARG_TIMEOUT}")
   set_tests_properties(${name} PROPERTIES ${properties} LABELS "${ARG_LABELS}" SKIP_RETURN_CODE 77)
+  # Before Python 3.12, unittest passes if it has found no test.
+  set_property(TEST ${name} APPEND PROPERTY FAIL_REGULAR_EXPRESSION "Ran 0 tests in [0-9.]+s\n\nOK\n")
   holdfast_build_for_tests("${ARG_LABELS}" "${ARG_NEEDS}")
 endfunction()
 

@@ -149,6 +149,8 @@ holdfast_command_test(ci_skips LABELS unit short COMMAND ${HOLDFAST_PYTHON} ${PR
 holdfast_command_test(ci_tidy LABELS scenario clang-tidy COMMAND ${HOLDFAST_PYTHON} ${PROJECT_SOURCE_DIR}/.ci/tidy_test.py)
 holdfast_command_test(dev_script LABELS unit short COMMAND ${here}/dev_test.py)
 holdfast_command_test(early_exit LABELS unit short COMMAND sh -c [[! "$0" true]] ${HOLDFAST_RUN_GOOGLETEST})
+holdfast_command_test(unittest_without_tests LABELS unit short COMMAND ${HOLDFAST_PYTHON} -c "__import__('unittest').main()")
+set_tests_properties(unittest_without_tests PROPERTIES WILL_FAIL ON)
 if(HOLDFAST_SANITIZE)
   add_executable(sanitizer_mistakes ${PROJECT_SOURCE_DIR}/cmake/sanitizers/mistakes.cc)
   holdfast_command_test(sanitizer_reports LABELS scenario server sqlite short NEEDS sanitizer_mistakes
