@@ -126,17 +126,23 @@ holdfast_command_test(scripts_of_redis LABELS scenario server redis COMMAND ${sc
 holdfast_command_test(scripts_of_postgres LABELS scenario server postgres COMMAND ${scripts_test} Postgres)
 holdfast_command_test(scripts_of_postgres_in_one_command LABELS nightly postgres COMMAND ${scripts_test} PostgresInOneCommand)
 holdfast_command_test(scripts_of_mariadb LABELS nightly mariadb TIMEOUT 3600 COMMAND ${scripts_test} Mariadb)
-foreach(labels "mariadb;mysql" postgres sqlite)
-  list(GET labels 0 system)
+foreach(system mariadb postgres sqlite)
   set(omissions_test ${here}/systems/${system}/${system}_omissions_test.py)
-  holdfast_command_test(reader_of_${system} LABELS server ${labels} COMMAND ${omissions_test} ReaderTest)
+  holdfast_command_test(reader_of_${system} LABELS server ${system} COMMAND ${omissions_test} ReaderTest SomeOmissionsTest)
   holdfast_command_test(omissions_of_${system} LABELS nightly ${system} TIMEOUT 3600 COMMAND ${omissions_test} EveryOmissionTest)
 endforeach()
+holdfast_command_test(reader_of_postgres-18 LABELS server postgres postgres-18
+  COMMAND env HOLDFAST_PROGRAMS=${PROJECT_SOURCE_DIR}/build/systems/postgres-18/bin
+          ${here}/systems/postgres/postgres_omissions_test.py Reader18Test)
+holdfast_command_test(reader_of_mysql LABELS server mysql COMMAND ${here}/systems/mariadb/mariadb_omissions_test.py MysqlReaderTest)
+# It needs both servers. It has the label of neither, so that the tests of one do not install the other.
+holdfast_command_test(exclusions_of_mariadb_and_mysql LABELS server COMMAND ${here}/systems/mariadb/mariadb_omissions_test.py ExclusionsTest)
 # It needs the Python that has pymongo.
 holdfast_command_test(reader_of_mongodb LABELS server mongodb
   COMMAND sh -c "test -d \"$0\" || ! echo build/systems lacks mongodb || exit 77 && PATH=\"$0:$PATH\" exec python3 -B \"$1\""
           ${PROJECT_SOURCE_DIR}/build/systems/mongodb/bin ${CMAKE_CURRENT_SOURCE_DIR}/systems/mongodb/mongodb_reader_test.py)
-holdfast_command_test(reader_of_redis LABELS server redis redis-8 COMMAND ${here}/systems/valkey/valkey_survey_test.py)
+holdfast_command_test(reader_of_redis LABELS server redis redis-8 COMMAND ${here}/systems/valkey/valkey_survey_test.py SurveyTest Redis8Test)
+holdfast_command_test(reader_of_valkey LABELS server valkey COMMAND ${here}/systems/valkey/valkey_survey_test.py ValkeyTest)
 foreach(labels mariadb mongodb "postgres;postgres-18" valkey)
   list(GET labels 0 system)
   holdfast_command_test(defects_needs_${system} LABELS unit ${labels} COMMAND ${scripts_test} Needs.test_${system})

@@ -65,8 +65,8 @@ class Sqlite(Pairs):
         self.expect(self.verdict(load, save=self.dump, restore=self.load_dump), "restore.rows-differ", "mine", "known defect")
 
     def test_a_defect_that_fails_the_whole_restore_is_a_warning(self) -> None:
-        as_newer_versions = f"""{self.dump}; sed -i 's/,\\(-\\?\\)1e999);$/,\\1Inf);/' "$HOLDFAST_BACKUP/sql" """
-        expect_pass(self.verdict(save=as_newer_versions, restore=self.load_dump), "warning: .* infinite real")
+        as_inf = f"""{self.dump}; sed -i 's/,\\(-\\?\\)\\(1e999\\|9\\.0e+999\\));$/,\\1Inf);/' "$HOLDFAST_BACKUP/sql" """
+        expect_pass(self.verdict(save=as_inf, restore=self.load_dump), "warning: .* infinite real")
 
     def test_a_table_may_need_a_collation_of_the_application(self) -> None:
         make = ("import os, sqlite3; c = sqlite3.connect(os.environ['SQLITE_DATABASE']); c.create_collation('own', lambda a, b: 0); "
@@ -81,7 +81,8 @@ class Sqlite(Pairs):
             load = f"--load={SQL} 'CREATE TABLE mine AS SELECT random() AS a'"
             save = f"{SQL} 'SELECT a FROM mine' >>{folder}/seen; {{}}"
             expect_pass(self.verdict(load, f"--writable={folder}", "--plans=2", "--seed=1", save=save, steps=""))
-            self.assertEqual(len(set(Path(folder, "seen").read_text("utf-8").split())), 1)
+            first, *later = Path(folder, "seen").read_text("utf-8").split()
+            self.assertEqual(set(later), {first})
 
 
 class Postgres(Pairs):
@@ -115,4 +116,4 @@ class Postgres(Pairs):
 
 
 if __name__ == "__main__":
-    sys.exit(status_of(unittest.main(argv=[sys.argv[0], *sys.argv[2:]], exit=False).result))
+    sys.exit(status_of(unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2, exit=False).result))

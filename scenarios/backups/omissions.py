@@ -9,7 +9,9 @@ from __future__ import annotations
 import abc
 import collections
 import re
+import shutil
 import sys
+import tempfile
 import unittest
 from collections.abc import Iterator
 from pathlib import Path
@@ -48,6 +50,12 @@ class Scratch(abc.ABC):
         """Makes the original."""
         if errors := self.restore([schema]):
             raise AssertionError(errors)
+
+
+def quick_folder() -> tempfile.TemporaryDirectory[str]:
+    """Returns a temporary folder for a server, which is in memory if there is room."""
+    has_room = Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2**30
+    return tempfile.TemporaryDirectory(dir="/dev/shm" if has_room else None)
 
 
 def topics_of(schema: Path) -> dict[str, str]:

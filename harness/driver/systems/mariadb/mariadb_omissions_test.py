@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Property: the reader for MariaDB and MySQL leaves out only what it says, and tells equal things from different ones.
 
-Usage: mariadb_omissions_test.py [ReaderTest | EveryOmissionTest]. The servers are the test's own, and listen only on a socket in a
-temporary folder. scenarios/backups/omissions.py explains the omissions. MySQL is tested if ./dev has installed it.
+Usage: mariadb_omissions_test.py [CLASS]. The servers are the test's own, and listen only on a socket in a temporary folder.
+scenarios/backups/omissions.py explains the omissions.
 """
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ import contextlib
 import fnmatch
 import getpass
 import re
+import socket
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 from collections.abc import Iterator
@@ -34,10 +34,11 @@ from mariadb_products import MARIADB  # noqa: E402
 from mariadb_reader import LOSES_CHARACTERS, Reader  # noqa: E402
 from mariadb_rows import ROUNDS_FLOAT  # noqa: E402
 from mariadb_survey import databases, quoted  # noqa: E402
+from verdicts import status_of  # noqa: E402
 
 SCHEMA = ROOT / "scenarios/backups/schemas/mariadb.sql"
 MYSQL = ROOT / "build/systems/mysql/bin"
-START_S_MAX = 60
+HANG_S = 600
 # A restore may do these, although the dump shows them: SETVAL without its third argument moves a sequence forwards, and CREATE ROLE
 # without WITH ADMIN also grants the role to root.
 ALLOWED = r"^DO SETVAL\([^,]*,[^,]*\)$|^/\*M!\d+ CREATE ROLE '\w+' +\*/"
@@ -76,6 +77,15 @@ class Server(omissions.Scratch):  # type: ignore[misc]
     def connect(self) -> contextlib.closing[Connection]:
         return contextlib.closing(pymysql.connect(unix_socket=self._socket, user="root", charset="utf8mb4", autocommit=True,
                                                   conv=pymysql.converters.encoders))
+
+    def catalogues(self) -> dict[str, list[str]]:
+        """Returns the columns of each catalogue."""
+        found: dict[str, list[str]] = {}
+        with self.connect() as connection:
+            for database, table, column in query(connection, "SELECT table_schema, table_name, column_name FROM information_schema.columns "
+                                                             "WHERE table_schema IN ('mysql', 'information_schema')"):
+                found.setdefault("mysql." * (database == "mysql") + table.lower(), []).append(column.lower())
+        return found
 
     def create(self, schema: str) -> None:
         self._reader = Reader(self.groups, set())
@@ -128,7 +138,7 @@ class Server(omissions.Scratch):  # type: ignore[misc]
     def read(self) -> list[Objects.Object]:
         with self.connect() as connection:
             try:
-                return self._reader.read(connection, self.client, None, time.time() + START_S_MAX).objects
+                return self._reader.read(connection, self.client, None, time.time() + HANG_S).objects
             except Refused:
                 return []  # Holdfast reports a table that can't be read.
 
@@ -171,8 +181,8 @@ def _statements(dump: str) -> Iterator[str]:
 def started(is_mysql: bool = False) -> Iterator[Server]:
     program = str(MYSQL / "mysqld") if is_mysql else MARIADB.server_path()
     if not Path(program).is_file():
-        raise unittest.SkipTest("the server is not installed")
-    with tempfile.TemporaryDirectory(dir="/dev/shm" if Path("/dev/shm").is_dir() else None) as folder:
+        raise unittest.SkipTest(f"{'MySQL' if is_mysql else 'MariaDB'} is not installed")
+    with omissions.quick_folder() as folder:
         options = ["--no-defaults", f"--datadir={folder}/data", f"--user={getpass.getuser()}",
                    "--innodb-redo-log-capacity=8M" if is_mysql else "--innodb-log-file-size=4M"]
         subprocess.run([program, *options, "--initialize-insecure"] if is_mysql else
@@ -182,110 +192,105 @@ def started(is_mysql: bool = False) -> Iterator[Server]:
                  "--character-set-server=utf8mb4"]
         with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
             try:
-                deadline = time.time() + START_S_MAX
-                while not Path(folder, "socket").exists() and process.poll() is None and time.time() < deadline:
-                    time.sleep(0.05)
+                deadline = time.time() + HANG_S
+                with socket.socket(socket.AF_UNIX) as client:
+                    while client.connect_ex(f"{folder}/socket") != 0 and process.poll() is None and time.time() < deadline:
+                        time.sleep(0.05)
                 yield Server(folder, is_mysql)
             finally:
                 process.kill()
 
 
-class ReaderTest(unittest.TestCase):
-    servers: list[Server]  # MariaDB, and MySQL if it is there
+class MysqlReaderTest(unittest.TestCase):
+    """These tests hold for both products."""
+
+    is_mysql = True
+    server: Server
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.servers = [cls.enterClassContext(started(is_mysql)) for is_mysql in [False] + [True] * MYSQL.is_dir()]
-
-    def _catalogues(self, server: Server) -> dict[str, list[str]]:
-        """Returns the columns of each catalogue."""
-        found: dict[str, list[str]] = {}
-        with server.connect() as connection:
-            for database, table, column in query(connection, "SELECT table_schema, table_name, column_name FROM information_schema.columns "
-                                                             "WHERE table_schema IN ('mysql', 'information_schema')"):
-                found.setdefault("mysql." * (database == "mysql") + table.lower(), []).append(column.lower())
-        return found
+        cls.server = cls.enterClassContext(started(cls.is_mysql))
 
     def test_every_catalogue_is_read_or_excluded(self) -> None:
-        for server in self.servers:
-            for name in self._catalogues(server):
-                is_read = name in OF_DATABASES or name in OF_SERVER
-                self.assertTrue(name.startswith("mysql.") or is_read != is_excluded(name), name)
-
-    def test_no_exclusion_is_stale(self) -> None:
-        if len(self.servers) == 1:
-            self.skipTest("some exclusions are for MySQL, which is not installed")
-        # These are keys within a column, and a column of every sequence.
-        names = {"mysql.global_priv:access", "mysql.global_priv:version_id", "sequence:cycle_count"}
-        for server in self.servers:
-            for name, columns in self._catalogues(server).items():
-                names |= {name} if is_excluded(name) else {f"{name}:{column}" for column in columns}
-        for pattern in " ".join(EXCLUDED.values()).split():
-            self.assertTrue(fnmatch.filter(names, pattern), pattern)
+        names = [name for name in self.server.catalogues() if not name.startswith("mysql.")]
+        self.assertEqual([name for name in names if (name in OF_DATABASES or name in OF_SERVER) == is_excluded(name)], [])
 
     def test_definitions_are_equal_after_a_dump(self) -> None:
         table = "CREATE TABLE t (a int, b varchar(9) CHECK (b <> 'x'), l varchar(9) CHARACTER SET latin1 DEFAULT (CONCAT('a', 'b')))"
         clock = ["CREATE TABLE c (a int, b datetime(6) AS (NOW(6)))", "INSERT INTO c (a) VALUES (1)"]  # Only MariaDB allows it.
-        for server in self.servers:
-            more = clock if server is self.servers[0] else OF_MYSQL
-            server.create(";\n".join([table] + more + [f"CREATE VIEW v{i} AS {view}" for i, view in enumerate(VIEWS)]))
-            original = server.read()
-            self.assertEqual(server.restore(server.dump()), [])
-            self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
+        server = self.server
+        more = OF_MYSQL if self.is_mysql else clock
+        server.create(";\n".join([table] + more + [f"CREATE VIEW v{i} AS {view}" for i, view in enumerate(VIEWS)]))
+        original = server.read()
+        self.assertEqual(server.restore(server.dump()), [])
+        self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
 
     def test_a_restore_may_enable_keys_and_not_disable_them(self) -> None:
         table = "CREATE TABLE t (a int, KEY (a)) ENGINE = MyISAM"
         disabled = table + ";\nALTER TABLE t DISABLE KEYS"
-        for server in self.servers:
-            for first, second, is_different in ((disabled, table, False), (disabled, disabled, False), (table, disabled, True)):
-                server.create(first)
-                original = server.read()
-                self.assertEqual(server.restore(["CREATE DATABASE d", "USE d", *second.split(";\n")]), [])
-                self.assertEqual(bool(omissions.differences(original, server.read(), server.groups)), is_different)
+        server = self.server
+        for first, second, is_different in ((disabled, table, False), (disabled, disabled, False), (table, disabled, True)):
+            server.create(first)
+            original = server.read()
+            self.assertEqual(server.restore(["CREATE DATABASE d", "USE d", *second.split(";\n")]), [])
+            self.assertEqual(bool(omissions.differences(original, server.read(), server.groups)), is_different)
 
     def test_what_alter_table_leaves_in_the_catalogues_is_no_difference(self) -> None:
-        schemas = ["CREATE TABLE t (a int, c int DEFAULT 1);\nALTER TABLE t MODIFY c int AS (a * 2) STORED",
-                   "CREATE TABLE t (b varchar(9), KEY ((LEFT(b, 5))));\nALTER TABLE t MODIFY b varchar(9) NOT NULL"]
-        for server, schema in zip(self.servers, schemas):
-            server.create(schema)
-            original = server.read()
-            self.assertEqual(server.restore(server.dump()), [])
-            self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
+        server = self.server
+        server.create("CREATE TABLE t (b varchar(9), KEY ((LEFT(b, 5))));\nALTER TABLE t MODIFY b varchar(9) NOT NULL" if self.is_mysql else
+                      "CREATE TABLE t (a int, c int DEFAULT 1);\nALTER TABLE t MODIFY c int AS (a * 2) STORED")
+        original = server.read()
+        self.assertEqual(server.restore(server.dump()), [])
+        self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
 
     def test_rows_are_the_same_in_small_and_large_tables(self) -> None:
         table = "CREATE TABLE t (a text, b blob, c float, d char(1) CHARSET latin1 DEFAULT 'ö', e char(1) CHARSET utf16 DEFAULT 'ö')"
         rows = r"('a\tb\nc\\d\0e\r''é🐬', x'00095c0a', 16777215), (NULL, NULL, NULL), ('NULL', '', 0)"
-        for server in self.servers:
-            fingerprints = []
-            for more in (0, 2000):
-                server.create(f"{table};\nINSERT INTO t (a, b, c) VALUES {rows}" + ", ('x', 'x', 1)" * more)
-                fingerprints += [one.fingerprint for one in server.read() if one.kind == "row"]
-            members = server.groups.contrast(Contrast(*fingerprints)).members
-            self.assertEqual([member for member in members if member.expected], [])
-            self.assertEqual(sum(1 + member.more for member in members), 2000)
-
-    def test_only_a_rounded_float_is_a_known_defect(self) -> None:
-        server, fingerprints = self.servers[0], []
-        for rows in ("(1, 16777215), (2, 16777215)", "(1, 16777200), (2, 16777000)"):
-            server.create(f"CREATE TABLE t (id int PRIMARY KEY, f float);\nINSERT INTO t VALUES {rows}")
+        server = self.server
+        fingerprints = []
+        for more in (0, 2000):
+            server.create(f"{table};\nINSERT INTO t (a, b, c) VALUES {rows}" + ", ('x', 'x', 1)" * more)
             fingerprints += [one.fingerprint for one in server.read() if one.kind == "row"]
-        self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members], [ROUNDS_FLOAT, ""])
+        members = server.groups.contrast(Contrast(*fingerprints)).members
+        self.assertEqual([member for member in members if member.expected], [])
+        self.assertEqual(sum(1 + member.more for member in members), 2000)
 
     def test_changed_characters_and_bytes_of_definitions_are_noticed(self) -> None:
         schemas = ["CREATE TABLE t (b binary(2) DEFAULT 0xff00)", "CREATE TABLE t (a varchar(5) NOT NULL DEFAULT '😀')",
                    "CREATE TABLE t (a enum('it''s', '😀'))", "CREATE TABLE t (a set('x', 'y', '😀'))", "CREATE VIEW v AS SELECT '😀' AS a",
                    "CREATE TABLE t (a text);\nCREATE TRIGGER r BEFORE INSERT ON t FOR EACH ROW SET NEW.a = '😀'"]
-        for server in self.servers:
-            for schema in schemas:
-                with self.subTest(client=server.client[0], schema=schema):
-                    readings = []
-                    for text in (schema, schema, schema.replace("😀", "💩").replace("0xff", "0xfe")):
-                        server.create(text)
-                        readings.append(server.read())
-                    self.assertEqual([bool(omissions.differences(readings[0], one, server.groups)) for one in readings[1:]], [False, True])
+        server = self.server
+        for schema in schemas:
+            with self.subTest(schema=schema):
+                readings = []
+                for text in (schema, schema, schema.replace("😀", "💩").replace("0xff", "0xfe")):
+                    server.create(text)
+                    readings.append(server.read())
+                self.assertEqual([bool(omissions.differences(readings[0], one, server.groups)) for one in readings[1:]], [False, True])
+
+    def test_provided_accounts_are_those_of_the_original(self) -> None:
+        of_mysql = "CREATE USER u IDENTIFIED BY 'sample' PASSWORD EXPIRE ACCOUNT LOCK COMMENT 'é';\nCREATE ROLE r;\nGRANT r TO u"
+        server = self.server
+        server.create(of_mysql if self.is_mysql else omissions.topics_of(SCHEMA)["accounts"])
+        with server.connect() as connection:
+            original, statements = accounts.read(connection), accounts.copy(connection)
+        self.assertEqual(server.restore(statements), [])
+        with server.connect() as connection:
+            self.assertEqual(accounts.read(connection), original)
+
+
+class ReaderTest(MysqlReaderTest):
+    is_mysql = False
+
+    def test_only_a_rounded_float_is_a_known_defect(self) -> None:
+        server, fingerprints = self.server, []
+        for rows in ("(1, 16777215), (2, 16777215)", "(1, 16777200), (2, 16777000)"):
+            server.create(f"CREATE TABLE t (id int PRIMARY KEY, f float);\nINSERT INTO t VALUES {rows}")
+            fingerprints += [one.fingerprint for one in server.read() if one.kind == "row"]
+        self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members], [ROUNDS_FLOAT, ""])
 
     def test_a_default_that_a_dump_loses_is_a_known_defect(self) -> None:
-        server = self.servers[0]
+        server = self.server
         server.create("CREATE TABLE t (a varchar(5) DEFAULT 'a😀', b varchar(5) DEFAULT '?', c float DEFAULT 1.2345678, "
                       "d float DEFAULT 0.1)")
         original = server.read()
@@ -294,25 +299,31 @@ class ReaderTest(unittest.TestCase):
         self.assertEqual([member.defect for member in server.groups.contrast(Contrast(*fingerprints)).members],
                          [LOSES_CHARACTERS, ROUNDS_FLOAT])
 
-    def test_provided_accounts_are_those_of_the_original(self) -> None:
-        of_mysql = "CREATE USER u IDENTIFIED BY 'sample' PASSWORD EXPIRE ACCOUNT LOCK COMMENT 'é';\nCREATE ROLE r;\nGRANT r TO u"
-        for server, schema in zip(self.servers, (omissions.topics_of(SCHEMA)["accounts"], of_mysql)):
-            server.create(schema)
-            with server.connect() as connection:
-                original, statements = accounts.read(connection), accounts.copy(connection)
-            self.assertEqual(server.restore(statements), [])
-            with server.connect() as connection:
-                self.assertEqual(accounts.read(connection), original)
 
-    def test_some_omissions_are_noticed(self) -> None:
-        server = self.servers[0]
+class SomeOmissionsTest(unittest.TestCase):
+    def test_are_noticed(self) -> None:
+        server = self.enterContext(started())
         for topic, schema in omissions.topics_of(SCHEMA).items():
             with self.subTest(topic=topic):
                 server.create(schema)
                 statements, original = server.dump(), server.read()
                 self.assertEqual(server.restore(statements), [])
                 self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
-        omissions.check_topic(self, server, omissions.topics_of(SCHEMA)["events"], collections.Counter(), step=9)
+        counts: collections.Counter[str] = collections.Counter()
+        omissions.check_topic(self, server, omissions.topics_of(SCHEMA)["events"], counts, step=9)
+        self.assertGreater(counts["shown by the dump"], 0)
+
+
+class ExclusionsTest(unittest.TestCase):
+    def test_none_is_stale(self) -> None:
+        # These are keys within a column, and a column of every sequence.
+        names = {"mysql.global_priv:access", "mysql.global_priv:version_id", "sequence:cycle_count"}
+        names |= {"key_period_usage", "optimizer_costs", "periods", "sequences", "users"}  # These came with MariaDB 11.
+        for is_mysql in (False, True):
+            with started(is_mysql) as server:
+                for name, columns in server.catalogues().items():
+                    names |= {name} if is_excluded(name) else {f"{name}:{column}" for column in columns}
+        self.assertEqual([pattern for pattern in " ".join(EXCLUDED.values()).split() if not fnmatch.filter(names, pattern)], [])
 
 
 class EveryOmissionTest(unittest.TestCase):
@@ -322,4 +333,4 @@ class EveryOmissionTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

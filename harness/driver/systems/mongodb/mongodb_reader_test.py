@@ -10,7 +10,6 @@ import fnmatch
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 from collections.abc import Iterator
 from pathlib import Path
@@ -28,7 +27,8 @@ from holdfast_sdk.messages import Objects  # noqa: E402
 from mongodb_reader import ACCOUNTS, EXCLUDED, Reader  # noqa: E402
 from mongodb_sample import copy_accounts  # noqa: E402
 from mongodb_set import Document  # noqa: E402
-from omissions import differences  # noqa: E402
+from omissions import differences, quick_folder  # noqa: E402
+from verdicts import status_of  # noqa: E402
 
 GERMAN = {"locale": "de", "strength": 1}
 RESTRICTIONS = [{"clientSource": ["192.0.2.0/24"]}]
@@ -76,14 +76,14 @@ class ReaderTest(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory(dir="/dev/shm" if Path("/dev/shm").is_dir() else None))
+        cls.folder = cls.enterClassContext(quick_folder())
         socket = f"{cls.folder}/server.sock"
         server = cls.enterClassContext(subprocess.Popen(
             ["mongod", f"--dbpath={cls.folder}", f"--bind_ip={socket}", f"--unixSocketPrefix={cls.folder}",
              "--wiredTigerEngineConfigString=log=(file_max=4MB,prealloc=false)"], stdout=subprocess.DEVNULL))
         cls.addClassCleanup(server.kill)
         cls.uri = "mongodb://" + quote(socket, safe="")
-        cls.client = cls.enterClassContext(pymongo.MongoClient(cls.uri))
+        cls.client = cls.enterClassContext(pymongo.MongoClient(cls.uri, serverSelectionTimeoutMS=600_000))
         cls.groups = Groups(cls.folder)
 
     def make(self, *commands: Document) -> list[Objects.Object]:
@@ -145,4 +145,4 @@ def unsalted(objects: list[Objects.Object]) -> list[Objects.Object]:
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

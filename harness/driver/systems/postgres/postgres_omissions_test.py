@@ -11,6 +11,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
+# With PGHOSTADDR or PGSERVICE, libpq would connect to somebody's own server, which these tests would empty.
+for variable in [name for name in os.environ if name.startswith("PG")]:
+    del os.environ[variable]
+
 ROOT = Path(__file__).resolve().parents[4]
 sys.path += [str(ROOT / "scenarios/backups"), str(ROOT / "harness/driver/sdk")]
 import omissions  # noqa: E402
@@ -22,11 +26,13 @@ from postgres_cluster import Connection, query  # noqa: E402
 from postgres_definitions import read_definitions  # noqa: E402
 from postgres_servers import MAJOR, PROGRAMS, make_server_directory  # noqa: E402
 from postgres_survey import Survey  # noqa: E402
+from verdicts import status_of  # noqa: E402
 
 SCHEMA = ROOT / "scenarios/backups/schemas/postgres.sql"
 # These lines of a dump only set up the session.
 SESSION = re.compile(r"SET (?!default_table)|SELECT pg_catalog.set_config|\\(un)?restrict|CREATE ROLE postgres;")
 OPTIONS = "-c search_path= -c check_function_bodies=off -c allow_in_place_tablespaces=on"
+USER = "postgres" if os.geteuid() == 0 else None
 
 
 def statements_of(script: str) -> list[str]:
@@ -53,9 +59,9 @@ class Server(omissions.Scratch):
         cleanup.callback(self.run, "pg_ctl", "stop", "-D", "data", "-m", "immediate")
 
     def run(self, program: str, *words: str) -> str:
-        return subprocess.run([f"{PROGRAMS}/{program}", *words], cwd=self.folder, user="postgres" if os.geteuid() == 0 else None,
-                              env={"PGHOST": self.folder, "PGUSER": "postgres", "PATH": os.defpath}, check=True, text=True,
-                              stdout=subprocess.PIPE).stdout
+        return subprocess.run([f"{PROGRAMS}/{program}", *words], cwd=self.folder, user=USER,
+                              env={"PGHOST": self.folder, "PGUSER": "postgres", "PGCTLTIMEOUT": "600", "PATH": os.defpath},
+                              check=True, text=True, stdout=subprocess.PIPE).stdout
 
     def connect(self, database: str = "postgres", options: str = "") -> Connection:
         connection = psycopg2.connect(host=self.folder, port=5432, user="postgres", dbname=database, options=options)
@@ -150,9 +156,6 @@ class ReaderTest(ServerTest):
         of_other_versions = {"pg_class.relallfrozen", "pg_database.dathasloginevt", *["pg_attribute.attcacheoff"] * (MAJOR >= 18)}
         self.assertEqual(EXCLUDED_NAMES - names - of_other_versions, set())
 
-    def test_a_share_of_the_omissions_is_noticed(self) -> None:
-        omissions.check_schema(self, self.server, SCHEMA, step=40)
-
     def test_text_that_the_server_rewrites_is_equal(self) -> None:
         is_in = "b IN ('x', 'y') AND a BETWEEN 1 AND 5 AND a > 0"
         self.server.create(f"""CREATE TABLE t (a int, b varchar(9), c bool GENERATED ALWAYS AS ({is_in}) STORED, CHECK ({is_in}));
@@ -218,10 +221,23 @@ class ReaderTest(ServerTest):
         self.assertTrue(omissions.differences(original, self.server.read(), self.server.groups))
 
 
+@unittest.skipUnless(PROGRAMS and MAJOR >= 18, "HOLDFAST_PROGRAMS names no PostgreSQL 18")
+class Reader18Test(ReaderTest):
+    def setUp(self) -> None:
+        if subprocess.run(["test", "-x", f"{PROGRAMS}/postgres"], user=USER, check=False).returncode != 0:
+            self.skipTest("the user postgres can't enter build/systems")
+        super().setUp()
+
+
+class SomeOmissionsTest(ServerTest):
+    def test_are_noticed(self) -> None:
+        omissions.check_schema(self, self.server, SCHEMA, step=40)
+
+
 class EveryOmissionTest(ServerTest):
     def test_is_noticed(self) -> None:
         omissions.check_schema(self, self.server, SCHEMA)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

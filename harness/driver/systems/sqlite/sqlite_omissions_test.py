@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import shutil
 import sqlite3
 import subprocess
 import sys
@@ -18,6 +19,7 @@ from holdfast_sdk.groups import Groups  # noqa: E402
 from holdfast_sdk.messages import Contrast, Objects, Place  # noqa: E402
 from sqlite_shell import SHELL, Damaged, Rejected, Shell  # noqa: E402
 from sqlite_survey import EXCLUDED_NAMES, NUL_DEFECT, SCHEMA_COLUMNS, Survey  # noqa: E402
+from verdicts import status_of  # noqa: E402
 
 SCHEMA = ROOT / "scenarios/backups/schemas/sqlite.sql"
 HANG_S = 600
@@ -57,6 +59,7 @@ class File(omissions.Scratch):
         return [found for statements in series if (found := next(filter(is_accepted, statements), None))]
 
 
+@unittest.skipUnless(shutil.which("sqlite3"), "sqlite3 is not installed")
 class FileTest(unittest.TestCase):
     def setUp(self) -> None:
         self.file = File(self.enterContext(tempfile.TemporaryDirectory()))
@@ -83,10 +86,15 @@ class ReaderTest(FileTest):
             self.assertEqual([member.defect for member in self.file.groups.contrast(Contrast(expected, seen)).members], [defect])
 
 
+class SomeOmissionsTest(FileTest):
+    def test_are_noticed(self) -> None:
+        omissions.check_schema(self, self.file, SCHEMA, step=3)
+
+
 class EveryOmissionTest(FileTest):
     def test_is_noticed(self) -> None:
         omissions.check_schema(self, self.file, SCHEMA)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

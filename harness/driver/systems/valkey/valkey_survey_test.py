@@ -11,7 +11,8 @@ import time
 import unittest
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "sdk"))
+ROOT = Path(__file__).resolve().parents[4]
+sys.path += [str(ROOT / "scenarios/backups"), str(ROOT / "harness/driver/sdk")]
 from holdfast_sdk.groups import Groups  # noqa: E402
 from holdfast_sdk.messages import Contrast  # noqa: E402
 from holdfast_sdk.polling import eventually  # noqa: E402
@@ -19,6 +20,7 @@ from valkey_keys import KEYS_PER_PAGE  # noqa: E402
 from valkey_nodes import Connection  # noqa: E402
 from valkey_settings import PASSWORD, USER  # noqa: E402
 from valkey_survey import EXCLUDED_NAMES, KINDS, Survey  # noqa: E402
+from verdicts import status_of  # noqa: E402
 
 HANG_S = 300
 STREAM = "XADD s 1-1 a b; XADD s 2-1 a c; XGROUP CREATE s g 0; XREADGROUP GROUP g worker STREAMS s >"
@@ -87,14 +89,8 @@ class SurveyTest(unittest.TestCase):
             self.assertEqual(self.differing("; ".join(commands), "; ".join([*reversed(commands), change])), [kind])
 
 
-class Redis8Test(SurveyTest):
-    program = str(Path(__file__).resolve().parents[4] / "build/systems/redis-8/bin/redis-server")
-
-    def test_all_state_of_an_array_counts(self) -> None:
-        array = "ARINSERT a x; ARSET a 5000000000 y"
-        self.assertEqual(self.differing(array, array), [])
-        for other in ("ARINSERT a x; ARSET a 5000000000 z", "ARSET a 0 x; ARSET a 5000000000 y"):
-            self.assertEqual(self.differing(array, other), ["array"])
+class ValkeyTest(SurveyTest):
+    program = str(ROOT / "build/systems/valkey/bin/valkey-server")
 
     def test_fields_have_their_own_times_to_live(self) -> None:
         fields = "HSET h a 1 b 2; HEXPIRE h {} FIELDS 1 a"
@@ -104,5 +100,15 @@ class Redis8Test(SurveyTest):
         self.assertEqual(self.differing(fields.format(3600), fields.format(60)), ["time to live"])
 
 
+class Redis8Test(ValkeyTest):
+    program = str(ROOT / "build/systems/redis-8/bin/redis-server")
+
+    def test_all_state_of_an_array_counts(self) -> None:
+        array = "ARINSERT a x; ARSET a 5000000000 y"
+        self.assertEqual(self.differing(array, array), [])
+        for other in ("ARINSERT a x; ARSET a 5000000000 z", "ARSET a 0 x; ARSET a 5000000000 y"):
+            self.assertEqual(self.differing(array, other), ["array"])
+
+
 if __name__ == "__main__":
-    unittest.main()
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))
