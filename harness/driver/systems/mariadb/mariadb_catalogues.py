@@ -83,7 +83,7 @@ EXCLUDED = {
         "referential_constraints:unique_constraint_*",
     "SHOW CREATE, which is compared, has it more exactly.":
         "mysql.proc mysql.event check_constraints tables:auto_increment tables:create_options routines:routine_definition "
-        "events:event_definition columns:column_default periods key_period_usage sequences",
+        "events:event_definition columns:column_default columns:numeric_precision periods key_period_usage sequences",
     "It counts how often a sequence has begun again, which has no effect on its values.": "sequence:cycle_count",
 }
 

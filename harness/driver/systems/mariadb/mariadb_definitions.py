@@ -17,6 +17,7 @@ from mariadb_survey import Table, is_mariadb, quoted, shown, unquoted
 
 Key = tuple[str, str, str]  # the kind, the name of the table or program, and the name of the part
 PROGRAMS = ("view", "trigger", "routine", "event")
+JOINS = ("join", "straight_join")
 TOKEN = re.compile(r"""(?:--\s|#).*|/\*(?s:.*?)\*/|(?P<text>'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`)|\w+|\S""")
 # MySQL names the character set of a column or not, depending on how it was made. Its catalogue has the one in effect.
 COLUMN_CHARACTER_SET = r"(?<=^definition=)(\w+(?:\((?:'[^']*'|[^')])*\))?)(?: CHARACTER SET \w+)?(?: COLLATE \w+)?"
@@ -37,6 +38,41 @@ class Definition(NamedTuple):
         return self._replace(lines=[re.sub(r"^(\d+\.comment=)disabled$", r"\1", line) for line in self.lines])
 
 
+def _words(line: str) -> list[str]:
+    """Tools change the blanks between the words of a program."""
+    return [token["text"] or " ".join(token[0].split()) for token in TOKEN.finditer(line)]
+
+
+def _without_grouping_of_joins(words: list[str]) -> list[str]:
+    """Drops the parentheses around the first joins of a FROM clause or of a group, where they have no effect.
+
+    The server stores the tables of a list with commas as joins, and puts parentheses around these when it parses its own text.
+    """
+    kept: list[str | None] = list(words)
+    opened: list[int] = []
+    joins: set[int] = set()
+    for i, word in enumerate(words):
+        if word == "(":
+            opened.append(i)
+        elif word in JOINS and opened:
+            joins.add(opened[-1])
+        elif word == ")" and opened:
+            begin = opened.pop()
+            if begin in joins and words[begin - 1] in ("from", "(") and words[begin + 1] not in ("select", "with"):
+                kept[begin] = kept[i] = None
+    return [word for word in kept if word is not None]
+
+
+def _with_columns_in_lower_case(words: list[str]) -> list[str]:
+    """A view keeps the spelling that a column had when the view was made. In the name of a table, case matters."""
+    def is_column(i: int) -> bool:
+        if i < 2 or words[i - 1] != "." or words[i + 1:i + 2] == ["."]:
+            return False
+        return next((words[k] for k in reversed(range(i - 2)) if words[k] != "("), "") not in ("from", *JOINS)
+
+    return [word.lower() if is_column(i) else word for i, word in enumerate(words)]
+
+
 class Definitions:
     def __init__(self, connection: Connection, database: str) -> None:
         self._connection, self._database = connection, database
@@ -49,8 +85,10 @@ class Definitions:
 
     def canonical(self, one: Definition) -> str:
         """Returns the same text for all spellings of a definition."""
-        if one.kind in PROGRAMS:  # Tools change the blanks between the words of a program.
-            return "\n".join(" ".join(token["text"] or " ".join(token[0].split()) for token in TOKEN.finditer(line)) for line in one.lines)
+        if one.kind == "view":
+            return "\n".join(" ".join(_with_columns_in_lower_case(_without_grouping_of_joins(_words(line)))) for line in one.lines)
+        if one.kind in PROGRAMS:
+            return "\n".join(" ".join(_words(line)) for line in one.lines)
         text = "\n".join(one.lines)
         if is_mariadb(self._connection):
             return text

@@ -54,6 +54,10 @@ VIEWS = [
     "SELECT * FROM (SELECT a, NOT a, a IS NOT TRUE, a NOT BETWEEN 1 AND 2, b NOT REGEXP 'x', IF(l = b, 'it''s', '\\\\') FROM t) d",
     "SELECT '😀', CONCAT(b, '💩?') AS c, _utf8mb4 x'f09f9880' AS d FROM t WHERE b <> '🐬'",
     "SELECT a FROM t WHERE a AND NOT b AND l = 'é' AND (a, b) IN ((1, 'x'), (2, 'y')) AND a IN (1) AND TRIM(b) <=> NULL",
+    "SELECT x.a FROM t x, t y, t z WHERE x.a = y.a AND z.a IN (SELECT p.a FROM t p, t q)",
+    "SELECT x.a FROM t x, t y LEFT JOIN t z ON y.a = z.a, (SELECT p.a FROM t p, t q) d",
+    "SELECT x.a FROM t x LEFT JOIN (t y, t z) ON x.a = y.a, t w STRAIGHT_JOIN t v",
+    "SELECT d.a FROM (SELECT p.a FROM t p, t q UNION SELECT 1) d, t x JOIN (t y, t z, t w) ON x.a = y.a",
 ]
 # MySQL spells the character sets of these columns and literals in another way after a restore.
 OF_MYSQL = [
@@ -224,6 +228,25 @@ class MysqlReaderTest(unittest.TestCase):
         original = server.read()
         self.assertEqual(server.restore(server.dump()), [])
         self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
+
+    def test_derived_tables_and_renamed_columns_are_equal_after_a_dump(self) -> None:
+        server = self.server
+        server.create("CREATE TABLE t (name text, x double);\nCREATE TABLE sums AS SELECT SUM(x) AS s, AVG(x * 2) AS a FROM t;\n"
+                      "CREATE VIEW v AS SELECT t.name, u.name AS other FROM t, t u;\nALTER TABLE t CHANGE name Name text")
+        original = server.read()
+        self.assertEqual(server.restore(server.dump()), [])
+        self.assertEqual(omissions.differences(original, server.read(), server.groups), [])
+
+    def test_the_grouping_of_joins_and_the_case_of_tables_count(self) -> None:
+        view = "CREATE TABLE t (a int);\nCREATE TABLE T (a int);\nCREATE VIEW v AS SELECT {}"
+        for pair in (("1 FROM t x LEFT JOIN t y ON 1 JOIN t z", "1 FROM t x LEFT JOIN (t y JOIN t z) ON 1"),
+                     ("1 FROM t x, t y", "1 FROM T x, t y"), ("1 FROM t x, t y", "1 FROM t x, T y"),
+                     ("TRIM(1 FROM (a + 1) * 2) AS b FROM t", "TRIM(1 FROM a + 1 * 2) AS b FROM t")):
+            readings = []
+            for text in pair:
+                self.server.create(view.format(text))
+                readings.append(self.server.read())
+            self.assertTrue(omissions.differences(readings[0], readings[1], self.server.groups), pair)
 
     def test_a_restore_may_enable_keys_and_not_disable_them(self) -> None:
         table = "CREATE TABLE t (a int, KEY (a)) ENGINE = MyISAM"
