@@ -79,6 +79,12 @@ class ReaderTest(FileTest):
         self.assertEqual(omissions.differences(first, same, self.file.groups), [])
         self.assertNotEqual(omissions.differences(first, other, self.file.groups), [])
 
+    def test_a_table_may_need_a_module_of_the_application(self) -> None:
+        table = "CREATE VIRTUAL TABLE f USING fts5(t); PRAGMA writable_schema = on; UPDATE sqlite_schema SET sql = '{}' WHERE name = 'f';"
+        for using in ("vec0(e float[4])", "fts5(t, tokenize = own)"):
+            (objects,) = self.readings(table.format(f"CREATE VIRTUAL TABLE f USING {using}"))
+            self.assertIn(("table", "f"), [(one.kind, one.name) for one in objects], using)
+
     def test_only_a_text_that_ends_at_its_nul_meets_the_known_defect(self) -> None:
         table = "CREATE TABLE t (id PRIMARY KEY, a); INSERT INTO t VALUES (1, {});"
         for was, now, defect in (("char(97, 0, 98)", "'a'", NUL_DEFECT), ("char(97, 0, 98)", "'ab'", ""), (r"'a\u0000'", "'a'", "")):

@@ -44,7 +44,7 @@ EXACT = ("CASE typeof(@) WHEN 'integer' THEN @ WHEN 'text' THEN json_quote(@ || 
          "WHEN 'real' THEN 'r' || hex(ieee754_to_blob(@ + 0.0)) ELSE quote(@) END")
 TOKEN = re.compile(r"""--[^\n]*|/\*.*?(?:\*/|\Z)|('(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*]|\w+|\S)""", re.DOTALL)
 # The last is said of a table without rowids whose key has an unknown collation.
-NEEDS_APPLICATION = "no such collation sequence|(unknown|no such) function|no query solution"
+NEEDS_APPLICATION = "no such (collation sequence|module|tokenizer)|(unknown|no such) function|no query solution"
 NUL_DEFECT = "The program sqlite3 writes a text only up to its first NUL character, in .dump and in every other output."
 
 
@@ -96,8 +96,8 @@ class Survey:
         if not _check_integrity(shell, "2", deadline):
             for name in ["sqlite_schema", *(name for kind, name, _, _ in schema if kind == "table")]:
                 if not _check_integrity(shell, _quoted(name, "'"), deadline):
-                    self.notes.add(f"The table {name} needs a collation or a function that only your application has. So its "
-                                   "indexes were not checked, nor whether a page of the file has two uses or none.")
+                    self.notes.add(f"The table {name} needs a collation, a function or a module that only your application has. So "
+                                   "its indexes were not checked, nor whether a page of the file has two uses or none.")
         if self.first_schema is None:
             self.first_schema = [sql for _, name, sql, is_shadow in schema if name != "sqlite_sequence" and not is_shadow]
         yield from (Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in HEADER_FIELDS)
@@ -127,8 +127,8 @@ class Survey:
         # A table that only indexes texts stored elsewhere has no rows to show, and those of dbstat are the pages of the file.
         if module == "dbstat" or is_text_search and re.search(r"content = (''|\"\")", " ".join(words)):
             return index
-        layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
         try:
+            layout, select = self._select(shell, table, deadline, with_rowid=is_text_search)
             return [*index, *self._groups.read(layout, lambda file: shell.run(select("1"), deadline, file))]
         except Rejected as error:
             if not re.search(NEEDS_APPLICATION, str(error)):
