@@ -106,6 +106,13 @@ class Postgres(Pairs):
     def test_a_backup_may_not_harm_what_it_does_not_cover(self) -> None:
         self.expect(self.verdict(save=f"{{}}; {PSQL} -c 'ALTER ROLE shop_app NOLOGIN'"), "backup.changes-data", "", "shop_app")
 
+    def test_a_database_that_is_made_anew_may_differ_with_a_note(self) -> None:
+        load = f"--load={PSQL} -c 'GRANT CREATE ON DATABASE postgres TO shop_app'"
+        anew = "dropdb -f --maintenance-db=template1 postgres; createdb --maintenance-db=template1 postgres"
+        expect_pass(self.verdict(load, restore=anew + "; {}"), "another owner, other grants")
+        expect_pass(self.verdict(restore=anew + " -T template0 -E SQL_ASCII; {}"), "another encoding")
+        self.expect(self.verdict(save=f"{{}}; {PSQL} -c 'REVOKE CONNECT ON DATABASE postgres FROM PUBLIC'"), "backup.changes-data", "")
+
     def test_a_grant_on_a_catalog_is_no_new_object(self) -> None:
         self.expect(self.verdict(restore=f"{{}}; {PSQL} -c 'GRANT SELECT ON pg_authid TO PUBLIC'"), "restore.object-extra", "pg_authid")
 

@@ -73,6 +73,7 @@ def identity(catalog: str, number: str, column: str = "0") -> str:
     return f"(pg_identify_object({catalog}, nullif({number}, 0), {column})).identity"
 
 
+OPERATORS = "operators"  # This attribute lists those that an object uses, unless they are built in.
 FIRST_OWN = 16384  # Objects with lower numbers come from initdb.
 _IS_SHOWN_RELATION = """relkind NOT IN ('t', 'c') AND relpersistence != 't' AND relnamespace != 'pg_toast'::regnamespace
   AND t.oid NOT IN (SELECT indexrelid FROM pg_index WHERE NOT indisvalid AND relkind = 'i')"""
@@ -142,7 +143,7 @@ OF_DATABASE = {
     "pg_publication_rel": Catalog("member", parent="'pg_publication'::regclass, prpubid", name="prrelid::regclass::text"),
     "pg_publication_namespace": Catalog("member", parent="'pg_publication'::regclass, pnpubid", name="pnnspid::regnamespace::text"),
     "pg_subscription": Catalog("subscription", where="subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())"),
-    # The other dependencies follow from definitions. These tie objects to extensions, and sequences to columns.
+    # The other dependencies follow from definitions, or are read by _operators. These tie objects to extensions, and sequences to columns.
     "pg_depend": Catalog("", "classid::regclass, objid, 0", uses="classid objid objsubid refclassid refobjsubid",
                          where="deptype IN ('e', 'x') OR objid IN (SELECT seqrelid FROM pg_sequence) AND deptype IN ('a', 'i') "
                                "AND classid = 'pg_class'::regclass"),
@@ -198,6 +199,13 @@ def _column_order(relation: str) -> str:
         AND (attinhcount = 0 OR c.relispartition))"""
 
 
+def _operators(catalog: str, numbers: str = "t.oid") -> dict[str, str]:
+    """The text of JOIN USING, IS DISTINCT FROM, NULLIF or CASE does not name its operator, and a restore may choose another one."""
+    name = "refobjid::regoperator::text"
+    return {OPERATORS: f"""(SELECT string_agg(DISTINCT {name}, '; ' ORDER BY {name}) FROM pg_depend
+      WHERE classid = '{catalog}'::regclass AND objid IN ({numbers}) AND refclassid = 'pg_operator'::regclass)"""}
+
+
 # What is read in place of a column, or, under another name, in addition. These come first in a value.
 SHOWN_AS = {
     "pg_class": {
@@ -207,6 +215,7 @@ SHOWN_AS = {
         "reltoastrelid": f"(SELECT {_sorted('toast.reloptions')} FROM pg_class toast WHERE toast.oid = t.reltoastrelid)",
         "disabled triggers of constraints":
             "nullif((SELECT count(*) FROM pg_trigger WHERE tgrelid = t.oid AND tgisinternal AND tgenabled != 'O'), 0)",
+        **_operators("pg_rewrite", "SELECT oid FROM pg_rewrite WHERE ev_class = t.oid AND rulename = '_RETURN'"),
     },
     "pg_attribute": {
         "atttypid": "format_type(atttypid, atttypmod)",
@@ -214,7 +223,9 @@ SHOWN_AS = {
         "attoptions": _sorted("attoptions", "CASE WHEN e !~ '^pg_attver=' THEN e END"),
     },
     "pg_index": {"options of columns": """(SELECT string_agg(concat_ws(' ', attnum, nullif(attstattarget, -1), attoptions), ', '
-        ORDER BY attnum) FROM pg_attribute WHERE attrelid = indexrelid AND (attstattarget >= 0 OR attoptions IS NOT NULL))"""},
+        ORDER BY attnum) FROM pg_attribute WHERE attrelid = indexrelid AND (attstattarget >= 0 OR attoptions IS NOT NULL))""",
+                 **_operators("pg_class", "indexrelid")},
+    "pg_partitioned_table": _operators("pg_class", "partrelid"),
     "pg_constraint": {
         "definition": "pg_get_constraintdef(t.oid)",
         "connoinherit": "CASE WHEN contype IN ('c', 'n') THEN nullif(connoinherit, false) END",  # Of others it tells how they were made.
@@ -320,6 +331,8 @@ class Reading:
         texts = dict(SHOWN_AS.get(name, {}))
         for column in read:
             texts.setdefault(column.name, column.text())
+        if name != "pg_class" and columns[0].name == "oid" and any(column.type == "pg_node_tree" for column in columns):
+            texts |= _operators(name)
         self.attributes[name] = dict.fromkeys(texts, "text") | {column.name: column.type for column in read}
         is_wanted = "true" if name in OF_SERVER else f"o.number >= {FIRST_OWN}"
         if name in ("pg_namespace", "pg_description", "pg_seclabel"):

@@ -106,7 +106,7 @@ class Cluster:
         if self.is_retired or n == 0:
             raise Refused("no node accepts writes")
         try:
-            connection = psycopg2.connect(self.servers.url(n, database), connect_timeout=5,
+            connection = psycopg2.connect(self.servers.url(n, database), connect_timeout=5, client_encoding="UTF8",
                                           options="-c lock_timeout=3s")
         except psycopg2.Error as error:
             raise Refused(str(error)) from error

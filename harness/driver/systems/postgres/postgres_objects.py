@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from holdfast_sdk import messages as pb
-from postgres_catalogs import OF_SERVER, READ, Entry, Reading
+from postgres_catalogs import OF_SERVER, OPERATORS, READ, Entry, Reading
 from postgres_cluster import Connection, query, value
 from postgres_spelling import Parser, Spellings, as_expressions, as_query
 
@@ -16,6 +16,27 @@ RELATIONS = {"v": "view", "m": "view", "S": "sequence", "i": "index", "I": "inde
 # Whether these exist is one object, and how they are defined another.
 DEFINITIONS = {"table": "layout", "sequence": "options"}
 PARTS = {"rolpassword": "password", "datdba": "owner"}
+ROLE = r'(?:"[^"]*")+|[^=,/ ]*'
+OWNER = "the owner"
+
+
+def _grants(access_list: str) -> list[tuple[str, list[str]]]:
+    """Returns what each role may do that PUBLIC may not. The owner has no name, since it is whoever has installed the extension."""
+    privileges: dict[str, set[str]] = {}
+    for role, letters, grantor in re.findall(rf"({ROLE})=([\w*]*)/({ROLE})", access_list):
+        privileges.setdefault(OWNER if role == grantor else role, set()).update(re.findall(r"\w\*?", letters))
+    of_public = privileges.get("", set())
+    return sorted((role, own) for role, given in privileges.items() if (own := sorted(given - of_public if role else given)))
+
+
+def _unless_as_installed(access: pb.Objects.Object, entry: Entry) -> list[pb.Objects.Object]:
+    """Returns the access list of an object that initdb or an extension has made, unless a new installation has the same."""
+    if entry.is_of_initdb:
+        return [] if entry.has_first_access else [access]
+    # Default privileges may have given a role more than the extension does, and a dump does not keep that.
+    grants = _grants(access.value)
+    is_as_installed = entry.has_first_access and all(role in ("", OWNER) or role.startswith("pg_") for role, _ in grants)
+    return [] if is_as_installed else [dataclasses.replace(access, fingerprint=repr(grants))]
 
 
 @dataclasses.dataclass
@@ -75,8 +96,12 @@ class Assembly:
         for name, text, parser in thing.lines:
             kind = PARTS.get(name, "owner" if name.endswith("owner") else "")
             if name.endswith("acl") and READ[entry.catalog].access:
-                if thing.kind != "index" and (text or not parent) and not (is_installed and entry.has_first_access):
-                    yield self._access_list(thing, parent, text, is_of_initdb)
+                if thing.kind != "index" and (text or not parent):
+                    access = self._access_list(thing, parent, text, is_of_initdb)
+                    yield from _unless_as_installed(access, entry) if is_installed else [access]
+            elif name == OPERATORS:
+                user = f" in the {thing.kind} {entry.name}" * bool(parent)
+                yield from (pb.Objects.Object("operator", operator + user, whole) for operator in text.split("; "))
             elif not kind:
                 own.append((name, text, parser))
             elif not parent and not is_installed:

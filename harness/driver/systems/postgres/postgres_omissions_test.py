@@ -197,6 +197,26 @@ class ReaderTest(ServerTest):
         self.assertRegex(before["column: s1.t.a"], "^integer not null default 4 storage p ")
         self.assertEqual([key for key in before if before[key] != after[key]], ["policy: s1.t.k1"])
 
+    def lost_by_a_dump(self, schema: str) -> list[str]:
+        self.server.create(schema)
+        original = self.server.read()
+        self.assertEqual(self.server.restore(self.server.dump()), [])
+        return omissions.differences(original, self.server.read(), self.server.groups)
+
+    def test_an_operator_that_a_dump_replaces_is_noticed(self) -> None:
+        schema = """CREATE EXTENSION citext; CREATE TABLE t (a citext, b citext, c bool DEFAULT ({1}), CHECK ({0}));
+            CREATE VIEW v AS SELECT FROM t WHERE {0}; CREATE INDEX ON t (a) WHERE {0}; CREATE POLICY p ON t USING ({0});
+            CREATE RULE r AS ON INSERT TO t WHERE {0} DO NOTHING; CREATE FUNCTION f(a citext, b citext) RETURNS bool RETURN {0};"""
+        self.assertEqual(self.lost_by_a_dump(schema.format("a IN (b, 'x')", "'a'::citext = 'A'")), [])
+        lost = self.lost_by_a_dump(schema.format("a IS DISTINCT FROM b", "'a'::citext IS DISTINCT FROM 'A'"))
+        for user in ("in the column c", "in the constraint", "view public.v", "in the index", "in the policy", "in the rule", "function"):
+            self.assertTrue([one for one in lost if one.startswith("('operator', 'public.=(") and user in one], user)
+
+    def test_default_privileges_on_the_objects_of_an_extension_count(self) -> None:
+        schema = "ALTER DEFAULT PRIVILEGES GRANT {} TO ann; CREATE EXTENSION {};"
+        self.assertIn("ann=r", "".join(self.lost_by_a_dump(schema.format("SELECT ON TABLES", "pg_buffercache"))))
+        self.assertEqual(self.lost_by_a_dump(schema.format("EXECUTE ON FUNCTIONS", "citext")), [])  # PUBLIC may call them too.
+
     def test_parentheses_and_casts_count(self) -> None:
         for schema in ("CREATE VIEW v AS SELECT {} AS x FROM t;", "ALTER TABLE t ADD CHECK ({} > 0);", "CREATE INDEX i ON t (({}));"):
             for first, second in (("(a + 1) * 2", "a + 1 * 2"), ("(a::float8 / 2)::int", "(a / 2)::int")):

@@ -40,6 +40,8 @@ KINDS = [
 ]
 # In a narrower scope these count only in the original. The owner of a database has the same kind as that of a table.
 KINDS_OF_SERVER = {kind.name for kind in KINDS if kind.covers == "server"}
+DATABASE_DIFFERS = ("Your commands leave the database postgres with another owner, other grants or another encoding or locale than it had, "
+                    "as dropdb and createdb can. After a restore, that is a finding only with --covers=server.")
 OTHER_DATABASES = """SELECT datname, quote_ident(datname) FROM pg_database
 WHERE datallowconn AND datconnlimit != -2 AND datname != 'postgres' ORDER BY 1"""
 OWNER = "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()"
@@ -59,6 +61,7 @@ class Survey:
         self._notes: set[str] = set()
         self._readings: dict[tuple[int, bool], Reading] = {}  # by the server's version, and whether it is of the shared catalogs
         self._owners: dict[str, str] = {}  # of the databases, as they were at first
+        self._first_database = ""  # the owner, grants and attributes that the database `postgres` had at first
 
     def read(self, connect: Callable[[str], Connection]) -> pb.Objects:
         """`connect` opens a new connection to a database."""
@@ -70,14 +73,26 @@ class Survey:
                     query(connection, LOCAL_SETTINGS.replace(" LOCAL", ""))
                     objects += self._read_database(connection, place)
                     if not place:
-                        shared = self._assembly(connection, "", is_shared=True).objects("")
-                        objects += (one for one in shared if self._covers == "server" or one.kind in KINDS_OF_SERVER)
+                        objects += self._read_shared(connection)
                     if self._covers == "server" and not place:
                         databases += [(name, f" in the database {quoted}") for name, quoted in query(connection, OTHER_DATABASES)]
         except psycopg2.Error as error:
             is_damage = (error.pgcode or "")[:2] in ("XX", "58")
             raise (Refused if is_damage else Uncertain)(str(error)) from error
         return pb.Objects(objects, sorted(self._notes | self.rows.notes))
+
+    def _read_shared(self, connection: Connection) -> list[pb.Objects.Object]:
+        shared = list(self._assembly(connection, "", is_shared=True).objects(""))
+        if self._covers == "server":
+            return shared
+        access = "\n".join(f"{one.kind}={one.value}" for one in shared
+                           if one.parent == "database postgres" and one.kind in ("owner", "access list"))
+        database = access + "".join(one.value for one in shared if (one.kind, one.name) == ("database", "postgres"))
+        self._first_database = self._first_database or database
+        if database != self._first_database:
+            self._notes.add(DATABASE_DIFFERS)
+        return [*(one for one in shared if one.kind in KINDS_OF_SERVER),
+                pb.Objects.Object("configuration", "of access", "database postgres", access)]
 
     def _read_database(self, connection: Connection, place: str) -> list[pb.Objects.Object]:
         owner = self._owners.setdefault(place, value(connection, OWNER))
