@@ -52,7 +52,9 @@ absl::Status ParseSetting(const std::string& word, DiskFault* fault) {
 
 }  // namespace
 
-std::string_view DiskOperationName(DiskOperation operation) { return kOperationNames[static_cast<size_t>(operation)]; }
+std::string_view DiskOperationName(DiskOperation operation) {
+  return operation == DiskOperation::kClose ? "close" : kOperationNames[static_cast<size_t>(operation)];
+}
 
 std::string_view DiskEffectName(DiskEffect effect) { return kEffectNames[static_cast<size_t>(effect)]; }
 

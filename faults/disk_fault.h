@@ -44,6 +44,7 @@ enum class DiskOperation : uint8_t {
   kUnlink,
   kOpen,  // of a file that is there, for reading
   kRead,
+  kClose,  // Only the disk of real servers counts it. No DiskFault can name it.
 };
 inline constexpr int kDiskOperationCount = static_cast<int>(DiskOperation::kRead) + 1;
 std::string_view DiskOperationName(DiskOperation operation);

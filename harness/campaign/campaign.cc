@@ -3,15 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "harness/campaign/build_info.h"
 #include "harness/campaign/campaign_result.h"
 #include "harness/campaign/findings/cause.h"
 #include "harness/campaign/findings/finding_text.h"
 #include "harness/campaign/findings/investigation.h"
+#include "harness/campaign/output/backup_verdict.h"
 #include "harness/campaign/search/avoidance.h"
+#include "harness/campaign/search/fault_list_run.h"
 #include "harness/campaign/search/known_plans.h"
-#include "harness/campaign/tally.h"
 #include "harness/campaign/text_file.h"
 #include "harness/plan/plan_text.h"
 #include "harness/plan/validate.h"
@@ -24,6 +27,7 @@ constexpr std::chrono::seconds kPublishInterval(60);
 // A change of the system may move the moment that a small plan hits upon; then other draws of its network hit it.
 constexpr uint64_t kRunsOfReplay = 21;
 constexpr char kRegressions[] = "regressions";  // in place of a profile
+constexpr char kFaultList[] = "list of faults";  // the same
 constexpr int kCausesMax = 300;
 constexpr int kNotesMax = 20;
 // The least time for one finding: of the campaign's own time, and after it.
@@ -86,6 +90,9 @@ absl::Status RunningCampaign::Resume() {
     if (!had_flags) Note("that build kept no flags such as --jobs or --known; give them again if it had any");
   }
   spent_before_ms_ = state_.spent_ms();
+  // A list that the duration has cut short gets as much time again.
+  const bool is_cut_short = state_.has_list() && !IsFinished(state_.tally().list());
+  if (is_cut_short && TimeLeft() == std::chrono::milliseconds(0)) state_.mutable_list()->set_resumed_at_ms(spent_before_ms_);
   judged_above_ = {state_.judged_above().begin(), state_.judged_above().end()};
   return Start();
 }
@@ -155,7 +162,7 @@ uint64_t RunningCampaign::SpentMs() const { return spent_before_ms_ + Millisecon
 std::optional<std::chrono::milliseconds> RunningCampaign::TimeLeft() const {
   const uint64_t all = state_.settings().duration_ms();
   if (all == 0) return std::nullopt;
-  return std::chrono::milliseconds(all - std::min(all, SpentMs()));
+  return std::chrono::milliseconds(all - std::min(all, SpentMs() - state_.list().resumed_at_ms()));
 }
 
 void RunningCampaign::CountTime() {
@@ -267,27 +274,61 @@ absl::Status RunningCampaign::RunRegressions(const std::vector<NamedPlan>& plans
 // --- New plans
 
 absl::Status RunningCampaign::RunNewPlans() {
-  RandomPlans plans(options_);
   CountTime();
   PlanInvestigations();
-  const absl::Status status =
-      plans.Run({.first = state_.next(),
-                 .judged = judged_above_,
-                 .duration = TimeLeft(),
-                 .done = [&](uint64_t number, const TrialReport& report) { TakeReport(plans, number, report); },
-                 .go_on = [this] { return GoOn(); },
-                 .steering = [this] { return SteeringOf(state_, Context()); },
-                 .aim = state_.mutable_aim()});
+  const bool has_list = options_.system->capabilities().can(plan::Ability::kDrills) && state_.settings().plans() == 0;
+  absl::Status status = has_list ? RunList() : absl::OkStatus();
+  if (status.ok() && (!has_list || (TimeLeft() && GoOn()))) status = RunRandomPlans();
   CountTime();
   SettlePending();
   if (!status.ok()) return status;
   state_.clear_missed();
   // A campaign with planted bugs is not held to floors, since it ends where it finds them.
   if (!options_.settings.bugs().empty() || state_.tally().has_drill()) return broken_;
-  for (const std::string& floor : MissedFloors(plans.profiles(), options_.system->capabilities(), state_.tally())) {
+  for (const std::string& floor : MissedFloors(*plan::ProfileSet::Named(options_.settings.profiles()), options_.system->capabilities(), state_.tally())) {
     state_.add_missed(floor);
   }
   return broken_;
+}
+
+absl::Status RunningCampaign::RunList() {
+  ListScope scope;
+  if (const std::vector<std::string> shard = absl::StrSplit(state_.settings().shard(), '/');
+      shard.size() == 2 && absl::SimpleAtoi(shard[0], &scope.part) && absl::SimpleAtoi(shard[1], &scope.parts)) {
+    --scope.part;
+  }
+  const auto count = [this] { *state_.mutable_tally()->mutable_list() = CountsOf(state_.list()); };
+  const auto done = [&](const ListedRun& ran) {
+    count();
+    if (ran.has_missed) Note("the fault did not strike in " + ran.name);
+    if (!options_.plan_folder.empty()) {
+      const std::string name = absl::StrCat("list-", state_.tally().counters().plans(), ".plan");
+      const std::string text = absl::StrCat("# ", ran.name, "\n", plan::PrintPlan(ran.trial.plan()));
+      Note(std::string(WriteText(PathIn(options_.plan_folder, name), text).message()));
+    }
+    TakeNewPlan({.profile = kFaultList, .number = state_.tally().list().done()}, ran.name,
+                absl::StrCat("the ", kFaultList, ", ", ran.name), [&ran] { return ran.trial; }, ran.report);
+  };
+  const auto go_on = [&] {
+    count();
+    return GoOn();
+  };
+  is_in_list_ = true;
+  const absl::Status status = RunFaultList(options_, scope, {done, go_on}, state_.mutable_list());
+  is_in_list_ = false;
+  count();
+  return status;
+}
+
+absl::Status RunningCampaign::RunRandomPlans() {
+  RandomPlans plans(options_);
+  return plans.Run({.first = state_.next(),
+                    .judged = judged_above_,
+                    .duration = TimeLeft(),
+                    .done = [&](uint64_t number, const TrialReport& report) { TakeReport(plans, number, report); },
+                    .go_on = [this] { return GoOn(); },
+                    .steering = [this] { return SteeringOf(state_, Context()); },
+                    .aim = state_.mutable_aim()});
 }
 
 void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, const TrialReport& report) {
@@ -301,22 +342,26 @@ void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, cons
     const std::string path = PathIn(options_.plan_folder, absl::StrCat(number, ".plan"));
     Note(std::string(WriteText(path, plan::PrintPlan(plans.TrialOf(number).plan())).message()));
   }
+  const std::string& profile = plans.profiles().Of(number).name;
+  TakeNewPlan({.profile = profile, .number = number, .self_checked = plans.IsSelfChecked(number)}, absl::StrCat("plan ", number),
+              absl::StrCat("campaign with seed ", options_.settings.seed(), " and profile ", profile, ", plan ", number),
+              [&] { return plans.TrialOf(number); }, report);
+}
+
+void RunningCampaign::TakeNewPlan(const JudgedPlan& judged, const std::string& name, const std::string& found_by,
+                                  const std::function<Trial()>& trial, const TrialReport& report) {
   const run::Result& result = report.result();
   if (result.verdict() == run::Result::BROKEN) {
     if (++broken_runs_ > options_.broken_max || result.is_past_limit()) broken_ = ErrorOf(result);
     if (result.is_past_limit()) return;
-    return Note(
-        absl::StrCat("plan ", number, " was not judged, since Holdfast's own side failed: ", result.harness_error()));
+    return Note(absl::StrCat(name, " was not judged, since Holdfast's own side failed: ", result.harness_error()));
   }
-  const std::string& profile = plans.profiles().Of(number).name;
+  const std::string& profile = judged.profile;
   const int unknown = state_.tally().unknown_reasons_size();
-  AddReport({.profile = profile, .number = number, .self_checked = plans.IsSelfChecked(number)}, report,
-            state_.mutable_tally());
-  const std::string found_by =
-      absl::StrCat("campaign with seed ", options_.settings.seed(), " and profile ", profile, ", plan ", number);
-  if (IsFailure(result)) TakeFinding(PendingOf(plans.TrialOf(number), result, found_by, profile));
+  AddReport(judged, report, state_.mutable_tally());
+  if (IsFailure(result)) TakeFinding(PendingOf(trial(), result, found_by, profile));
   if (state_.tally().unknown_reasons_size() > unknown) {
-    PendingFinding undecided = PendingOf(plans.TrialOf(number), result, found_by, profile);
+    PendingFinding undecided = PendingOf(trial(), result, found_by, profile);
     *undecided.mutable_result() = result;  // It never enters the state, so its history may have any length.
     KeepUnknown(undecided);
   }
@@ -336,7 +381,11 @@ bool RunningCampaign::GoOn() {
     SettlePending();
     PlanInvestigations();
   }
-  TellProgress("new plans", state_.tally().counters().plans(), state_.settings().plans());
+  const FaultList& list = state_.tally().list();
+  is_in_list_ ? TellProgress(kFaultList, list.done(), list.entries())
+              : TellProgress("new plans", state_.tally().counters().plans(), state_.settings().plans());
+  // Other campaigns need the plans that are under way for their verdict.
+  if (state_.has_list() && TimeLeft() == std::chrono::milliseconds(0)) return false;
   const Clock::time_point now = Clock::now();
   if (now >= next_save_) {
     CountTime();

@@ -16,6 +16,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,7 @@
 #include "harness/campaign/findings/cause_list.h"
 #include "harness/campaign/options.h"
 #include "harness/campaign/search/random_plans.h"
+#include "harness/campaign/tally.h"
 
 namespace holdfast::campaign {
 
@@ -52,7 +54,8 @@ class RunningCampaign {
   absl::Status ReplayOpenCauses();
   // Runs plans that must pass.
   absl::Status RunRegressions(const std::vector<NamedPlan>& plans);
-  // Runs new random plans, for the rest of the time.
+  // Runs new random plans, for the rest of the time. For a user's backups, the list of faults comes first, unless the
+  // number of plans is limited; without a duration, nothing comes after it.
   absl::Status RunNewPlans();
 
   // Writes the result, and returns it.
@@ -71,7 +74,12 @@ class RunningCampaign {
   absl::Status Start();
   // Saves and publishes what a stage has come to.
   absl::Status EndStage();
+  absl::Status RunList();
+  absl::Status RunRandomPlans();
   void TakeReport(const RandomPlans& plans, uint64_t number, const TrialReport& report);
+  // Counts a new plan, and keeps what has failed. `name` is for notes, and `trial` makes the plan.
+  void TakeNewPlan(const JudgedPlan& judged, const std::string& name, const std::string& found_by,
+                   const std::function<Trial()>& trial, const TrialReport& report);
   void KeepUnknown(const PendingFinding& unknown);
   // Does what is due in the course of new plans. Returns whether they go on.
   bool GoOn();
@@ -117,6 +125,7 @@ class RunningCampaign {
   uint64_t counted_findings_ms_ = 0;
   Clock::time_point next_save_;
   Clock::time_point next_publish_;
+  bool is_in_list_ = false;
   absl::Status broken_;
 };
 

@@ -36,6 +36,11 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   if (!campaign.interrupted().empty()) reasons.push_back("it was stopped before its end");
   if (passed == 0 && !is_of_user) reasons.push_back("no plan passed");
   if (unknown > 0) reasons.push_back(absl::StrCat(unknown, " plans could not be decided by a judge"));
+  // Without a duration, only a failure can have kept the list from its end.
+  const FaultList& list = state.tally().list();
+  if (list.done() < list.entries() && state.settings().duration_ms() == 0 && reasons.empty() && campaign.causes().empty()) {
+    reasons.push_back(absl::StrCat(list.entries() - list.done(), " entries of the list of faults were not judged"));
+  }
   const run::Counters& counters = state.tally().counters();
   if (counters.snapshots_complete() == 0 && counters.snapshots_failed() > 0) {
     reasons.push_back(absl::StrCat("none of ", counters.snapshots_failed(),
@@ -77,7 +82,8 @@ void AddPart(const StoredCampaign& state, Campaign* campaign) {
   // A guided campaign learns anew when it goes on, so no command runs the same plans.
   // Nor does any command choose the same native commands, since those depend on the results.
   const bool repeats = plans > 0 && !(settings.guided() && campaign->resumed() > 0) && state.tally().commands().empty();
-  if (repeats) part->set_command(RepeatCommand(settings, plans));
+  const bool has_list = state.tally().has_list();
+  if (repeats || has_list) part->set_command(RepeatCommand(settings, has_list ? 0 : plans));
   campaign->set_command(part->command());
 }
 
@@ -116,6 +122,8 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
         is_of_user ? "no backup was made, which is no finding: " : "the system could not do what plans asked: ", what,
         " (", times, " times)"));
   }
+  if (state.list().lacks_entries()) campaign.add_notes("the list of faults lacks entries, since a run without faults has failed");
+  if (tally.has_drill() && state.settings().plans() > 0) campaign.add_notes("only random plans were run, and not the list of faults");
   std::set<std::string> silent;
   for (const auto& [judge, plans] : tally.silent_judges()) {
     if (plans == tally.counters().plans()) silent.insert(judge);

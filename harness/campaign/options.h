@@ -27,6 +27,7 @@ struct Options {
   WorkerPoolOptions pool = {};
   bool profile_time = false;     // say how much of the time RocksDB takes
   bool changes_a_row = false;    // see run::RunnerOptions
+  bool takes_short_cuts = true;  // in the list of faults; see search/fault_list_run.h
   std::string plan_folder = {};  // Each random plan is written there, unless this is empty.
 
   // --- What becomes of those that fail
@@ -64,7 +65,7 @@ inline constexpr uint64_t kSelfCheckEvery = 50;
 // The seed of one of `count` shards of a campaign. Each shard runs plans of its own.
 uint64_t SeedOfShard(uint64_t seed, uint32_t shard, uint32_t count);
 
-// Returns the command that runs the first `plans` plans again.
+// Returns the command that runs the first `plans` plans again, or with 0 the list of faults.
 std::string RepeatCommand(const Settings& settings, uint64_t plans);
 
 }  // namespace holdfast::campaign

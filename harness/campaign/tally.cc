@@ -227,6 +227,14 @@ void AddTally(const Tally& tally, Tally* total) {
   if (total->command_names().empty()) *total->mutable_command_names() = tally.command_names();
   if (total->command_phases().empty()) *total->mutable_command_phases() = tally.command_phases();
   AddObserved(tally, total);
+  if (tally.has_list()) {
+    const bool is_whole = tally.list().is_whole() && (!total->has_list() || total->list().is_whole());
+    FaultList* const list = total->mutable_list();
+    list->set_entries(list->entries() + tally.list().entries());
+    list->set_done(list->done() + tally.list().done());
+    list->set_not_struck(list->not_struck() + tally.list().not_struck());
+    list->set_is_whole(is_whole);
+  }
   AddCounts(tally.pairs(), total->mutable_pairs());
   AddCounts(tally.silent_judges(), total->mutable_silent_judges());
   for (const Tally::Profile& from : tally.profiles()) {
@@ -277,6 +285,7 @@ void PublishTally(const Tally& tally, Campaign* campaign) {
   PublishPairs(tally, campaign->mutable_coverage());
   PublishRecoveries(tally, campaign);
   if (tally.has_drill()) *campaign->mutable_backups() = BackupsOf(tally.drill());
+  if (tally.has_drill() && tally.has_list()) *campaign->mutable_backups()->mutable_list() = tally.list();
   PublishProfiles(tally, campaign);
 }
 

@@ -11,7 +11,7 @@
 #include "harness/campaign/findings/investigation.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/campaign/search/enumerate.h"
-#include "harness/campaign/search/enumerate_recipe.h"
+#include "harness/campaign/search/fault_list_run.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/common_options.h"
 #include "harness/cli/exit_code.h"
@@ -20,6 +20,7 @@
 #include "harness/cli/stop_signal.h"
 #include "harness/cli/system_options.h"
 #include "harness/cli/terminal.h"
+#include "harness/plan/generate/drill_plans.h"
 
 namespace holdfast::cli {
 namespace {
@@ -38,7 +39,7 @@ struct EnumerateFlags {
   SystemFlags system;  // only with a recipe, as are the next three
   std::vector<std::string> pinned;
   uint64_t seed = 1;
-  uint64_t samples = campaign::RecipePoints().samples;
+  uint64_t samples = campaign::ListScope().samples;
 };
 
 int Conclude(const campaign::EnumerationSummary& summary, double seconds) {
@@ -46,9 +47,6 @@ int Conclude(const campaign::EnumerationSummary& summary, double seconds) {
     absl::PrintF("node %d: %d file-system mutations, %d of them writes, %d reads, %d probe hits, %d messages\n",
                  points.node(), points.mutations(), points.writes(), points.reads(), points.probes(),
                  points.deliveries());
-  }
-  if (summary.kinds > 0) {
-    absl::PrintF("repository: %d operations of %d kinds\n", summary.operations, summary.kinds);
   }
   for (const std::string& point : summary.not_struck) absl::PrintF("not struck: %s\n", point);
   const bool interrupted = StopRequested();
@@ -70,7 +68,8 @@ campaign::PointSet PointsOf(const EnumerateFlags& flags) {
   return flags.points.pairs > 0 ? campaign::PointSet::kPairs : campaign::PointSet::kCrashes;
 }
 
-using OnFinding = std::function<void(const campaign::Trial&, const run::Result&)>;
+// The last argument names the point.
+using OnFinding = std::function<void(const campaign::Trial&, const run::Result&, const std::string&)>;
 
 // `enumerate` tries the points. `what` is the plan or the recipe.
 int TryPoints(EnumerateFlags* flags, const std::string& what,
@@ -80,11 +79,7 @@ int TryPoints(EnumerateFlags* flags, const std::string& what,
   uint64_t folders = 0;
   absl::Status broken;
   // Every point is tried; of many findings, mostly one bug's, the first few become folders.
-  const auto on_finding = [&](const campaign::Trial& trial, const run::Result& result) {
-    std::string at = trial.has_crash_point() ? campaign::CrashPointText(trial.crash_point()) : "no crash point";
-    const int step = std::min(static_cast<int>(result.counters().steps()), trial.plan().steps_size());
-    if (step > 0 && trial.plan().steps(step - 1).drill().has_call())
-      at = campaign::PointText(trial.plan().steps(step - 1));
+  const auto on_finding = [&](const campaign::Trial& trial, const run::Result& result, const std::string& at) {
     if (++folders > flags->folders_max) {
       progress.Clear();
       absl::PrintF("also at: %s: %s\n", at, campaign::HeadlineText(result));
@@ -121,43 +116,77 @@ int EnumeratePlan(EnumerateFlags* flags) {
   points.points = PointsOf(*flags);
   flags->options.system = loaded->system.get();
   return TryPoints(flags, flags->plan_file, [&](const OnFinding& on_finding) {
-    return campaign::Enumerate(*plan, points, flags->options, on_finding);
+    return campaign::Enumerate(*plan, points, flags->options, [&](const campaign::Trial& trial, const run::Result& result) {
+      on_finding(trial, result, trial.has_crash_point() ? campaign::CrashPointText(trial.crash_point()) : "no crash point");
+    });
   });
 }
 
+absl::StatusOr<campaign::EnumerationSummary> TryList(const campaign::Options& options, const campaign::ListScope& scope,
+                                                     const OnFinding& on_finding) {
+  campaign::EnumerationSummary summary;
+  campaign::ListProgress progress;
+  absl::Status broken;
+  const auto done = [&](const campaign::ListedRun& ran) {
+    const run::Result& result = ran.report.result();
+    const bool is_new = campaign::CountsOf(progress).done() > summary.tried;
+    summary.tried += is_new ? 1 : 0;
+    summary.struck += is_new && !ran.has_missed ? 1 : 0;
+    summary.passed += is_new && !ran.has_missed && result.verdict() == run::Result::PASS ? 1 : 0;
+    summary.vacuous += result.verdict() == run::Result::VACUOUS ? 1 : 0;
+    summary.unknown += result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN ? 1 : 0;
+    if (result.verdict() == run::Result::BROKEN && (result.is_past_limit() || summary.tried == 0)) broken = campaign::ErrorOf(result);
+    if (ran.has_missed) summary.not_struck.push_back(ran.name);
+    if (!campaign::IsFailure(result)) return;
+    ++summary.findings;
+    on_finding(ran.trial, result, ran.name);
+  };
+  const auto go_on = [&] {
+    summary.total = campaign::CountsOf(progress).entries();
+    options.Tell({.what = "points", .done = summary.tried, .total = summary.total, .findings = summary.findings});
+    return broken.ok() && !options.ShouldStop();
+  };
+  broken.Update(campaign::RunFaultList(options, scope, {done, go_on}, &progress));
+  if (!broken.ok()) return broken;
+  return summary;
+}
+
+// With --seed, the seed makes the choices that --setting leaves open.
+absl::Status PinChoices(const CLI::App& command, const plan::Capabilities& system, EnumerateFlags* flags) {
+  auto* const choices = flags->options.settings.mutable_pinned();
+  if (command.count("--seed") > 0) *choices = plan::EmptyDrillPlan(flags->seed, system).settings();
+  for (const std::string& pinned : flags->pinned) {
+    const std::string name = pinned.substr(0, pinned.find('='));
+    if (std::ranges::count(system.settings, name, &plan::ServerSetting::name) == 0 || name == pinned) {
+      return absl::InvalidArgumentError(absl::StrCat("--setting ", pinned, ": not NAME=VALUE of one of the recipe's choices"));
+    }
+    const auto known = std::ranges::find(*choices, name, &plan::Setting::name);
+    plan::Setting* const choice = known == choices->end() ? choices->Add() : &*known;
+    choice->set_name(name);
+    choice->set_value(pinned.substr(name.size() + 1));
+  }
+  for (const plan::Setting& choice : *choices) absl::PrintF("choice: %s=%s\n", choice.name(), choice.value());
+  return absl::OkStatus();
+}
+
 int EnumerateRecipe(const CLI::App& command, EnumerateFlags* flags) {
+  using plan::Drill;
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags->system);
   if (!system.ok()) return Fail(system.status());
   const plan::Capabilities& capabilities = system->get()->capabilities();
-  campaign::Trial counting;
-  plan::Plan* const plan = counting.mutable_plan();
-  *plan = campaign::CountingPlan(flags->seed, capabilities);
-  plan->set_system(flags->system.system);
-  StoreSystem(flags->system, &counting);
-  for (const std::string& pinned : flags->pinned) {
-    const std::string name = pinned.substr(0, pinned.find('='));
-    const auto choice = std::ranges::find(*plan->mutable_settings(), name, &plan::Setting::name);
-    if (choice == plan->mutable_settings()->end() || name == pinned) {
-      return Refuse(absl::StrCat("--setting ", pinned, ": not NAME=VALUE of one of the recipe's choices"));
-    }
-    choice->set_value(pinned.substr(name.size() + 1));
-  }
-  for (const plan::Setting& choice : plan->settings()) absl::PrintF("choice: %s=%s\n", choice.name(), choice.value());
-  const bool has_kind = command.count("--kind") > 0;
-  const campaign::RecipePoints points{.fails = !has_kind,
-                                      .kills = !flags->fail && flags->kind != "power-loss",
-                                      .cuts_power = !flags->fail && flags->kind != "process-death",
-                                      .samples = flags->samples,
-                                      .every = flags->points.every};
-  if (points.cuts_power && !capabilities.backup.is_durable) {
+  StoreSystem(flags->system, &flags->options.settings);
+  if (absl::Status pinned = PinChoices(command, capabilities, flags); !pinned.ok()) return Fail(pinned);
+  campaign::ListScope scope{.samples = static_cast<uint32_t>(flags->samples), .parts = static_cast<uint32_t>(flags->points.every)};
+  if (flags->fail) scope.faults = {Drill::FULL_DISK, Drill::LAST_WRITE, Drill::IO_ERROR};
+  if (command.count("--kind") > 0 && flags->kind != "power-loss") scope.faults.insert(Drill::KILL);
+  if (command.count("--kind") > 0 && flags->kind != "process-death") scope.faults.insert({Drill::POWER, Drill::POWER_AFTER});
+  if ((scope.faults.empty() || scope.faults.contains(Drill::POWER)) && !capabilities.backup.is_durable) {
     absl::PrintF("not tested: power loss, since the recipe is not durable; --durable tests it all the same\n");
   }
   flags->options.system = system->get();
   flags->options.repeats = 1;
   if (command.count("--plan-timeout") == 0) flags->options.pool.timeout_ms = kProcessTimeoutMs;
-  return TryPoints(flags, flags->system.recipe, [&](const OnFinding& on_finding) {
-    return campaign::EnumerateRecipe(counting, points, flags->options, on_finding);
-  });
+  return TryPoints(flags, flags->system.recipe, [&](const OnFinding& on_finding) { return TryList(flags->options, scope, on_finding); });
 }
 
 void AddRecipeFlags(CLI::App* command, EnumerateFlags* flags) {
@@ -168,8 +197,7 @@ void AddRecipeFlags(CLI::App* command, EnumerateFlags* flags) {
                    "Try so many of each kind of similar operations, from the first to the last")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}))
       ->capture_default_str();
-  command->add_option("--seed", flags->seed, "It makes the recipe's choices, and says what a power loss takes")
-      ->capture_default_str();
+  command->add_option("--seed", flags->seed, "It makes the recipe's choices; without it, each value of each is tried");
   command->add_option("--setting", flags->pinned, "Make one of the recipe's choices yourself")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
@@ -189,7 +217,7 @@ void AddEnumerateCommand(CLI::App& app, int* exit_code) {
   const auto flags = std::make_shared<EnumerateFlags>();
   CLI::App* command = app.add_subcommand(
       "enumerate",
-      "Crash a node at every file-system mutation and probe of a small plan, or a recipe at its operations");
+      "Crash a node at every file-system mutation and probe of a small plan, or work through the list of faults of a recipe");
   command->add_option("PLAN", flags->plan_file, "A plan file");
   command->add_option("--node", flags->points.node, "Crash this node only");
   CLI::Option* kind = command->add_option("--kind", flags->kind, "How it crashes")

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "harness/campaign/output/backup_verdict.h"
 #include "harness/campaign/output/summary_text.h"
 #include "harness/cli/campaign_flags.h"
 #include "harness/cli/commands.h"
@@ -24,6 +25,7 @@ constexpr int64_t kSystemMinimizeMsMin = 120'000;
 struct RunFlags {
   CampaignFlags campaign;
   bool keep_as_found = false;
+  bool has_default_duration = false;
   std::optional<uint64_t> keep_going;
   std::string coverage_file;
   PlanRuns plans;  // for --plan; a campaign takes --out and --verbose from it, too
@@ -36,7 +38,9 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
   std::string text = campaign::TerminalText(result, flags.plans.is_verbose);
   if (!folder.empty()) absl::StrAppend(&text, "report: ", folder, "/report/index.html\n");
   if (!result.command().empty()) absl::StrAppend(&text, "repeat it: ", result.command(), "\n");
-  if (!folder.empty() && !result.interrupted().empty()) {
+  const campaign::FaultList& list = result.backups().list();
+  const bool is_cut_short = result.backups().has_list() && result.causes().empty() && !campaign::IsFinished(list);
+  if (!folder.empty() && (!result.interrupted().empty() || is_cut_short)) {
     absl::StrAppend(&text, "go on: holdfast run --resume --out=", campaign::ShellWord(folder), "\n");
   }
   int open = 0;
@@ -55,7 +59,11 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
 int RunNewCampaign(const RunFlags& flags) {
   // Before anything is run: it would be a pity to notice at the end.
   if (absl::Status status = WriteOutput("--coverage", flags.coverage_file, "{}\n"); !status.ok()) return Fail(status);
-  const auto stages = [](campaign::RunningCampaign* running) {
+  const auto stages = [&flags](campaign::RunningCampaign* running) {
+    // A list of faults has an end of its own.
+    if (flags.has_default_duration && running->options().system->capabilities().can(plan::Ability::kDrills)) {
+      running->state()->mutable_settings()->clear_duration_ms();
+    }
     if (absl::Status status = running->ReplayOpenCauses(); !status.ok()) return status;
     return running->RunNewPlans();
   };
@@ -73,7 +81,8 @@ int Run(const CLI::App& command, RunFlags flags) {
   if (absl::Status status = Complete(command, &campaign); !status.ok()) return Fail(status);
   campaign::Settings& settings = options.settings;
   const bool is_new = !campaign.resume && flags.plans.paths.empty();
-  if (is_new && settings.plans() == 0 && settings.duration_ms() == 0) settings.set_duration_ms(kDurationDefaultMs);
+  flags.has_default_duration = is_new && settings.plans() == 0 && settings.duration_ms() == 0;
+  if (flags.has_default_duration) settings.set_duration_ms(kDurationDefaultMs);
   // A user's backup is repaired one mistake at a time, as the cluster of this project is.
   const bool is_other_system = !campaign.system.system.empty() && campaign.system.save.empty();
   if (!CanWriteTo(flags.plans.directory)) {
@@ -113,7 +122,7 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   options->settings.set_profiles("default");
   options->settings.set_self_check_every(campaign::kSelfCheckEvery);
   CLI::App* command = app.add_subcommand(
-      "run", "Run random plans, or plans from files, and check the results; by default for one minute");
+      "run", "Run random plans, or plans from files, and check the results; by default for one minute, or for backups to the end of their list of faults");
   AddCampaignFlags(command, &flags->campaign);
   CLI::Option* out = AddOutOption(command, &flags->plans.directory);
   out->description(
@@ -123,6 +132,8 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
     command->get_option(name)->needs(out);
   }
   command->add_flag("--no-minimize", flags->keep_as_found, "Keep failing plans as they were found");
+  command->add_flag_callback("--no-short-cuts", [options] { options->takes_short_cuts = false; },
+                             "Give each entry of the list of faults a new server, and leave out no restore");
   AddGuidedOption(command, &options->settings);
   command
       ->add_option_function<uint64_t>(
@@ -137,7 +148,7 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}));
   command->add_option("--coverage", flags->coverage_file, "Write what was covered to this file, as JSON")
       ->type_name("FILE");
-  command->add_option("--plans-to", options->plan_folder, "Write each random plan to this folder, as NUMBER.plan")
+  command->add_option("--plans-to", options->plan_folder, "Write each random plan to this folder, as NUMBER.plan, and each entry of a list of faults as list-NUMBER.plan")
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory.description(""));
   command->add_flag("--profile-time", options->profile_time, "Say which share of the time RocksDB takes");
@@ -164,7 +175,7 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   const auto group = [command](const std::string& heading, std::initializer_list<const char*> names) {
     for (const char* name : names) command->get_option(name)->group(heading);
   };
-  group(group_of("--plans"), {"--guided", "--self-check"});
+  group(group_of("--plans"), {"--guided", "--self-check", "--no-short-cuts"});
   group(group_of("--repeat"), {"--no-minimize", "--keep-going"});
   group(group_of("--resume"), {"--out"});
   group("Output", {"--verbose", "--coverage", "--plans-to", "--profile-time"});

@@ -133,7 +133,7 @@ int TestDriver(const TestFlags& flags) {
     if (!commands.ok()) return FailUnknown(commands.status());
     options.backup = *std::move(commands);
     absl::Status checked = driver::CheckCommands(options.backup, description);
-    if (checked.ok()) checked = driver::Preflight(options, description).status();
+    if (checked.ok()) checked = driver::Preflight(options, description, /*has_faults=*/false).status();
     if (!checked.ok()) return FailUnknown(checked);
     options.backup.covers = driver::covers_missing;
   }

@@ -15,7 +15,9 @@
 
 #include "absl/status/statusor.h"
 #include "harness/check/backups/drill_judge.h"
+#include "harness/check/backups/restore_memory.h"
 #include "harness/cluster/secrets.h"
+#include "harness/cluster/strike.h"
 #include "harness/plan/backup_procedure.h"
 #include "harness/plan/plan.pb.h"
 
@@ -26,9 +28,8 @@ struct CommandRun {
   bool succeeded = false;
   std::string ending = {};     // One line says which command it was, how it ended, and what it printed.
   std::string complaint = {};  // the line of its output that most likely says what went wrong
-  std::string struck = {};     // what the fault did, as in "pg_dump was killed at step 17"; empty: it did not strike
-  std::string place = {};      // the kind of operation on the repository that it struck, if it struck one
-  std::vector<std::string> lines = {};  // of a recipe: its standard output, without empty lines
+  std::optional<Strike> strike = {};  // nullopt: no fault has struck it
+  std::vector<std::string> lines = {};  // Its standard output, without empty lines. A pair's backup has its number here.
   uint64_t took_ms = 0;
 };
 
@@ -55,14 +56,15 @@ class DrillSite {
     check::BackupSeen seen = {};
     std::vector<std::string> changes = {};  // the native commands, as a person would type them
     std::string time = {};                  // MARK_TIME: the time of the moment `earliest`
-    // The operations on the repository, if no fault has struck. `nth` is how many there were of the kind.
+    // The operations, if no fault has struck. `nth` is how many there were of the kind.
     std::vector<plan::Drill::Call> calls = {};
     // The command has left its folder empty, so its backup lies where the next one replaces it.
     bool is_elsewhere = false;
+    bool has_disturbed_archiver = false;  // The fault may have struck the server's archive command.
   };
   // Sends the native commands of the step, and carries out a BACKUP, ARCHIVE, MARK_TIME or EXPIRE under load. `backup`
-  // is the number of the next backup, and a second one gets the number after it. A fault can strike only if the same
-  // action has run without one before, so that its operations were counted.
+  // is the number of the next backup, and a second one gets the number after it. A fault without a call can strike only
+  // if the same action has run without one before, so that its operations were counted.
   virtual absl::StatusOr<Period> Perform(uint32_t backup, const plan::Step& step) = 0;
   // Runs the recipe's `list`.
   virtual absl::StatusOr<CommandRun> List() = 0;
@@ -88,9 +90,12 @@ class DrillSite {
     std::optional<check::DatabaseState> state = {};  // nullopt: the server does not start, or can't be read
     std::string why_no_state = {};
     bool has_started = false;
+    std::optional<CommandRun> expiry = {};      // of the fault EXPIRY
+    std::vector<plan::Drill::Call> calls = {};  // as in Period
+    std::optional<check::FilesRead> read = {};  // Only a restore without a fault on a new server has it, after a saved state.
   };
-  // Only the salt, `restore_fault` and `at_permille` of the step count. A server that does not start because a fault
-  // struck its recovery counts as a failure of the command.
+  // Only what the step says of the fault of a restore counts. A server that does not start because a fault struck its
+  // recovery counts as a failure of the command.
   virtual absl::StatusOr<Restored> Restore(const Target& target, Server server, const plan::Step& step) = 0;
 
   // Keeps an image of the original's files.
@@ -98,8 +103,14 @@ class DrillSite {
   // Kills the original, and starts it from that image, which is gone afterwards. REQUIRES: there is one.
   virtual absl::Status ReturnToFiles(bool on_new_timeline) = 0;
 
-  // Returns the time since the site was made.
-  virtual uint64_t ElapsedMs() const = 0;
+  // Keeps the original, the repository and all other files as they are now, and returns a number for that state.
+  // REQUIRES, as do the next two: the procedure can be reset.
+  virtual absl::StatusOr<uint32_t> SaveState() = 0;
+  // Afterwards all is as if the site had been idle since that state.
+  virtual absl::Status ReturnToState(uint32_t state) = 0;
+  // Returns what has changed since the state that was last saved or returned to, apart from the servers' files.
+  virtual std::vector<check::FileChange> Changes() const = 0;
+
   // Returns what a user has to know of this run besides, a sentence each.
   virtual std::vector<std::string> Remarks() const = 0;
   // Returns the ends of the servers' logs.

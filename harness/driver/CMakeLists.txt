@@ -6,8 +6,10 @@ holdfast_library(holdfast_process_family SRCS host/process_family.cc)
 add_executable(holdfast-guard host/guard_main.cc)
 target_link_libraries(holdfast-guard PRIVATE holdfast_process_family)
 
-add_executable(holdfast-command sandbox/call_listener.cc sandbox/command_main.cc sandbox/command_watch.cc)
-target_include_directories(holdfast-command PRIVATE ${CMAKE_SOURCE_DIR})
+holdfast_library(holdfast_command_watch
+  SRCS sandbox/answered_calls.cc sandbox/call_listener.cc sandbox/calling_thread.cc sandbox/command_watch.cc)
+add_executable(holdfast-command sandbox/command_main.cc)
+target_link_libraries(holdfast-command PRIVATE holdfast_command_watch)
 
 holdfast_library(holdfast_programs SRCS host/programs.cc
   DEPS holdfast_node_process absl::status absl::statusor absl::strings
@@ -18,9 +20,9 @@ holdfast_library(holdfast_driver_serve SRCS sdk/serve.cc DEPS holdfast_driver_pr
 # Holdfast's side of the protocol, and the servers of a system under test.
 holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
-       host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/call_listener.cc sandbox/command_output.cc
+       host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/command_output.cc
        sandbox/file_checkpoint.cc sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_secrets.cc sandbox/user_command.cc
-  DEPS holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
+  DEPS holdfast_command_watch holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
 # The same as the neutral cluster that plans run against.
@@ -35,9 +37,10 @@ holdfast_library(holdfast_driver_cluster
 
 # What a user's backup commands are tested on.
 holdfast_library(holdfast_driver_drill
-  SRCS drill/ambush.cc drill/child_work.cc drill/driver_drill_site.cc drill/loaded_action.cc drill/preflight.cc drill/procedure_commands.cc
-       drill/repository_disk.cc drill/sample_reader.cc drill/sample_writer.cc drill/shared_folders.cc
-  DEPS holdfast_driver holdfast_drill_judge holdfast_plan absl::time
+  SRCS drill/child_work.cc drill/driver_drill_site.cc drill/folder_copy.cc drill/loaded_action.cc drill/preflight.cc
+       drill/procedure_commands.cc drill/repository_disk.cc drill/repository_fault.cc drill/restore_action.cc drill/sample_reader.cc
+       drill/sample_writer.cc drill/saved_states.cc drill/shared_folders.cc drill/written_folders.cc
+  DEPS holdfast_driver holdfast_drill_judge holdfast_path_shape holdfast_plan absl::time
   COLD)
 
 # Drivers in Python stand in folders of their systems. NAME_driver.py becomes the program holdfast-driver-NAME, and the modules that it

@@ -166,8 +166,8 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
     if (!shared.ok()) return absl::InvalidArgumentError(absl::StrCat("--work-dir: ", shared.status().message()));
     first.work_parent = (*shared)->directory();
   }
-  absl::StatusOr<DriverDrillSite::Groundwork> groundwork = Preflight(first, *description);
-  if (!groundwork.ok()) return groundwork.status();
+  absl::StatusOr<DriverDrillSite::Preparation> preparation = Preflight(first, *description, options.faults != plan::DrillFaults::kNone);
+  if (!preparation.ok()) return preparation.status();
   for (const Description::Isolation& isolation : description->isolation()) {
     if (const auto promise = PromiseOf(isolation); !promise.ok()) return promise.status();
   }
@@ -189,7 +189,7 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
     settled.live.cache = (*shared)->directory();
   }
   return std::unique_ptr<DriverSystem>(
-      new DriverSystem(settled, std::move(capabilities), *std::move(shared), *std::move(groundwork)));
+      new DriverSystem(settled, std::move(capabilities), *std::move(shared), *std::move(preparation)));
 }
 
 LiveSystem::Options DriverSystem::LiveOptionsOf(const plan::Plan& plan) const {
@@ -207,15 +207,15 @@ absl::StatusOr<std::shared_ptr<DrillSite>> DriverSystem::MakeDrillSite(const pla
   DriverDrillSite::Options site{.commands = live.backup,
                                 .faults = options_.faults,
                                 .disk = live.disk.value_or(plan.seed() % 3 == 0 ? Model::kExt4 : Model::kXfs),
-                                .groundwork = groundwork_};
+                                .preparation = preparation_};
   if (live.backup.recipe) {
     for (const plan::ServerSetting& choice : capabilities_.settings)
       live.tuning.try_emplace(choice.name, choice.values[0]);
     for (const auto& [name, value] : std::exchange(live.tuning, {}))
       site.choices.push_back(absl::StrCat(name, "=", value));
   }
-  if (live.tuning != options_.settings || live.nodes > 1) site.groundwork.image.clear();
-  live.image = site.groundwork.image;
+  if (live.tuning != options_.settings || live.nodes > 1) site.preparation.image.clear();
+  live.image = site.preparation.image;
   absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(live);
   if (!system.ok()) return system.status();
   return std::make_shared<DriverDrillSite>(*std::move(system), std::move(site), &folders_);

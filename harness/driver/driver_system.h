@@ -43,11 +43,11 @@ class DriverSystem final : public System {
 
  private:
   DriverSystem(Options options, plan::Capabilities capabilities, std::unique_ptr<RunGuard> shared,
-               DriverDrillSite::Groundwork groundwork)
+               DriverDrillSite::Preparation preparation)
       : options_(std::move(options)),
         capabilities_(std::move(capabilities)),
         shared_(std::move(shared)),
-        groundwork_(std::move(groundwork)) {}
+        preparation_(std::move(preparation)) {}
 
   LiveSystem::Options LiveOptionsOf(const plan::Plan& plan) const;
 
@@ -56,7 +56,7 @@ class DriverSystem final : public System {
   // Its directory is the cache of all runs, and takes their evidence. With a user's commands, whose sandbox would hide
   // it, it only has the image of --load. May be null.
   const std::unique_ptr<RunGuard> shared_;
-  const DriverDrillSite::Groundwork groundwork_;
+  const DriverDrillSite::Preparation preparation_;
   const SharedFolders folders_;
 };
 

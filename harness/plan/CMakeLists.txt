@@ -6,7 +6,7 @@ set(tests ${sources})
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 
-holdfast_proto(holdfast_plan_proto FILES plan.proto COLD DEPS holdfast_fault_proto)
+holdfast_proto(holdfast_plan_proto FILES plan.proto fault_list.proto COLD DEPS holdfast_fault_proto)
 holdfast_library(holdfast_plan SRCS ${sources}
   DEPS holdfast_plan_proto holdfast_check holdfast_history holdfast_fault_kinds holdfast_disk_faults sut_base absl::status
        absl::statusor absl::strings absl::str_format)

@@ -9,9 +9,11 @@ namespace holdfast::plan {
 
 struct BackupProcedure {
   bool is_durable = false;  // What has succeeded survives a power loss.
-  bool is_recipe = false;   // Otherwise it is a pair of commands, and the other fields do not count.
+  bool is_recipe = false;   // Otherwise it is a pair of commands: a recipe that can only back up, and restore by name.
+  // All that its commands change can be taken back, so that several plans can run on one server.
+  bool can_be_reset = false;
 
-  bool restores_names = false;
+  bool restores_names = true;
   bool restores_latest = false;
   bool restores_times = false;
   bool restores_over_old = false;
@@ -19,7 +21,7 @@ struct BackupProcedure {
   bool lists = false;
   bool expires = false;
   uint32_t keeps = 0;          // Not 0: a backup itself removes all but so many of the newest.
-  bool has_timelines = false;  // The system can fail over.
+  bool has_timelines = false;  // The system can fail over, and the procedure is a recipe.
 };
 
 }  // namespace holdfast::plan

@@ -1,5 +1,7 @@
 #include "harness/plan/drill_calls.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <utility>
@@ -38,12 +40,35 @@ uint64_t WeightOfOperation(DiskOperation operation) {
 }  // namespace
 
 std::optional<DiskOperation> OperationOf(const Drill::Call& call) {
-  for (int i = 1; i < faults::kDiskOperationCount; ++i) {
+  if (call.operation() == kAnyWriteCall) return DiskOperation::kAny;
+  for (int i = 1; i <= static_cast<int>(DiskOperation::kClose); ++i) {
     const auto operation = static_cast<DiskOperation>(i);
     if (faults::DiskOperationName(operation) == call.operation()) return operation;
   }
   return std::nullopt;
 }
+
+bool IsSystemCall(const Drill::Call& call) {
+  const std::string& name = call.operation();
+  return name == kRequestCall || name == kOpenDataCall || name == kPipeCall || name == kAppendElsewhereCall;
+}
+
+bool Matches(const Drill::Call& pattern, const Drill::Call& counted) {
+  const bool has_operation = pattern.operation() == kAnyWriteCall
+                                 ? counted.operation() == "append" || counted.operation() == "write"
+                                 : counted.operation() == pattern.operation() && counted.is_short() == pattern.is_short();
+  const std::string& shape = pattern.shape();
+  return has_operation && (pattern.program() == "*" || pattern.program() == counted.program()) &&
+         (shape == counted.shape() || fnmatch(shape.c_str(), counted.shape().c_str(), FNM_NOESCAPE) == 0);
+}
+
+uint64_t CountOf(const Drill::Call& pattern, const std::vector<Drill::Call>& counted) {
+  uint64_t count = 0;
+  for (const Drill::Call& call : counted) count += Matches(pattern, call) ? call.nth() : 0;
+  return count;
+}
+
+uint64_t NthOf(uint64_t count, uint32_t at_permille) { return std::min(count, 1 + count * at_permille / 1000); }
 
 std::string KindText(const Drill::Call& call) {
   return absl::StrCat(call.program(), call.is_short() ? " short " : " ", call.operation(), " ", call.shape());
@@ -51,6 +76,7 @@ std::string KindText(const Drill::Call& call) {
 
 bool StrikesAtCall(const Drill& drill) {
   const Drill::Fault fault = drill.fault();
+  if (IsSystemCall(drill.call())) return false;
   if (fault == Drill::KILL || fault == Drill::FULL_DISK || fault == Drill::LAST_WRITE) {
     return drill.in_repository() || drill.has_call() || drill.action() != Drill::BACKUP;
   }
@@ -64,8 +90,10 @@ bool CanStrikeAt(Drill::Fault fault, const Drill::Call& call) {
   return fault == Drill::IO_ERROR || (operation != DiskOperation::kRead && operation != DiskOperation::kOpen);
 }
 
-std::optional<Drill::Call> ChooseCall(const Step& step, Drill::Fault fault, const std::vector<Drill::Call>& counted) {
+std::optional<Drill::Call> ChooseCall(const Step& step, Drill::Fault fault, std::vector<Drill::Call> counted) {
   if (step.drill().has_call()) return step.drill().call();
+  // Stored plans must keep their places, and the released versions did not count these.
+  std::erase_if(counted, [](const Drill::Call& call) { return IsSystemCall(call) || call.operation() == "close"; });
   constexpr size_t kLastKinds = 12;
   constexpr uint64_t kWeightOfLastKinds = 4;
   std::optional<Drill::Call> chosen;
@@ -81,7 +109,7 @@ std::optional<Drill::Call> ChooseCall(const Step& step, Drill::Fault fault, cons
     best = tickets;
     chosen = call;
   }
-  if (chosen) chosen->set_nth(std::min(chosen->nth(), 1 + chosen->nth() * step.drill().at_permille() / 1000));
+  if (chosen) chosen->set_nth(NthOf(chosen->nth(), step.drill().at_permille()));
   return chosen;
 }
 

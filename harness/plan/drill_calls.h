@@ -1,4 +1,4 @@
-// The operations on a backup's repository at which faults strike, and how a step chooses one.
+// The operations of a user's commands at which faults strike, and how a step chooses one on the repository.
 //
 // A choice is a function of the step and of the kinds that were counted. It depends little on the other kinds, so that
 // a plan strikes the same place when it runs again or has become shorter. Pure functions.
@@ -6,6 +6,7 @@
 #ifndef HARNESS_PLAN_DRILL_CALLS_H_
 #define HARNESS_PLAN_DRILL_CALLS_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,8 +16,23 @@
 
 namespace holdfast::plan {
 
-// Returns nullopt if the call names no operation.
+// These operations are not among those of disk faults; see Drill::Call.
+inline constexpr char kAnyWriteCall[] = "any-write";
+inline constexpr char kRequestCall[] = "request";
+inline constexpr char kOpenDataCall[] = "open-data";
+inline constexpr char kPipeCall[] = "pipe";
+inline constexpr char kAppendElsewhereCall[] = "append-elsewhere";
+
+// Returns nullopt if the call names no operation on the repository, and kAny for any write.
 std::optional<faults::DiskOperation> OperationOf(const Drill::Call& call);
+// Returns whether it is a system call of a command that does not reach the repository.
+bool IsSystemCall(const Drill::Call& call);
+// Returns whether the counted kind of operations is one of those that `pattern` stands for.
+bool Matches(const Drill::Call& pattern, const Drill::Call& counted);
+// Returns how many of the counted operations match the pattern.
+uint64_t CountOf(const Drill::Call& pattern, const std::vector<Drill::Call>& counted);
+// Returns the number of the operation that lies so far between the first and the last of `count`.
+uint64_t NthOf(uint64_t count, uint32_t at_permille);
 
 // Returns the kind of the call, as in "pg_dump append #/dump".
 std::string KindText(const Drill::Call& call);
@@ -30,7 +46,7 @@ bool CanStrikeAt(Drill::Fault fault, const Drill::Call& call);
 // Returns where the fault strikes, or nullopt if it can strike none of the calls. `counted` has the kinds in the order
 // in which they came first, each with its count as `nth`. The ends of a command are favoured, and so are the operations
 // that make its work visible or durable.
-std::optional<Drill::Call> ChooseCall(const Step& step, Drill::Fault fault, const std::vector<Drill::Call>& counted);
+std::optional<Drill::Call> ChooseCall(const Step& step, Drill::Fault fault, std::vector<Drill::Call> counted);
 
 }  // namespace holdfast::plan
 

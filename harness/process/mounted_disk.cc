@@ -83,6 +83,15 @@ absl::StatusOr<std::vector<CallCount>> MountedDisk::TakeCounts() const {
   return counts;
 }
 
+absl::StatusOr<PathsSeen> MountedDisk::TakePaths() const {
+  std::string details;
+  if (absl::Status status = Ask("take-paths", 0, "", &details).status(); !status.ok()) return status;
+  std::istringstream words(details);
+  PathsSeen paths;
+  if (words >> paths) return paths;
+  return Failure();
+}
+
 absl::Status MountedDisk::SetTrap(const CallKind& kind, uint64_t nth) const {
   if (nth == 0) return absl::InvalidArgumentError("a trap counts operations from 1");
   std::ostringstream text;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "harness/plan/generate/drill_plans.h"
+#include "harness/plan/shrink/minimize_drill.h"
 #include "harness/plan/shrink/minimize_in_rounds.h"
 #include "harness/plan/shrink/shrink.h"
 
@@ -19,25 +19,12 @@ using Clock = std::chrono::steady_clock;
 constexpr int64_t kHangTimeoutMs = 10'000;
 constexpr size_t kRunsMax = 3'000;
 
-// A drill says at which step it failed, so that few plans have to be tried.
-plan::RoundsResult MinimizeDrill(const plan::Plan& plan, const run::Result& result,
-                                 const plan::BackupProcedure& procedure, const plan::RunPlans& run_plans) {
-  plan::RoundsResult smallest;
-  smallest.plan = plan;
-  if (result.violations().empty()) return smallest;
+// Returns the step at which a drill has failed, from 1, or 0.
+uint32_t FailedStep(const run::Result& result) {
+  if (result.violations().empty()) return 0;
   const auto& facts = result.violations(0).facts();
   const auto step = std::ranges::find(facts, "step", &run::Violation::Fact::name);
-  if (step == facts.end()) return smallest;
-  for (const plan::Plan& smaller : plan::SmallerDrillPlans(plan, static_cast<uint32_t>(step->number()), procedure)) {
-    const std::vector<bool> failed = run_plans({smaller}, /*one_is_enough=*/true);
-    if (failed.empty()) return smallest;
-    ++smallest.runs;
-    if (!failed.front()) continue;
-    smallest.plan = smaller;
-    break;
-  }
-  smallest.is_minimal = true;
-  return smallest;
+  return step == facts.end() ? 0 : static_cast<uint32_t>(step->number());
 }
 
 // REQUIRES: the system is not deterministic.
@@ -61,7 +48,7 @@ absl::StatusOr<MinimizedTrial> MinimizeLiveTrial(const Trial& trial, const run::
   };
   const bool is_drill = std::ranges::any_of(trial.plan().steps(), &plan::Step::has_drill);
   plan::RoundsResult smallest =
-      is_drill ? MinimizeDrill(trial.plan(), result, options.system->capabilities().backup, run)
+      is_drill ? plan::MinimizeDrill(trial.plan(), FailedStep(result), run)
                : plan::MinimizeInRounds(trial.plan(), options.system->capabilities(), RunsAtOnce(), run);
   if (!broken.ok()) return broken;
   MinimizedTrial minimized{.trial = trial, .runs = smallest.runs, .is_minimal = smallest.is_minimal};

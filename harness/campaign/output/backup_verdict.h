@@ -15,6 +15,10 @@ Backups BackupsOf(const run::DrillTally& tally);
 std::string BackupsText(const Backups& backups);
 std::string BackupsMarkdown(const Backups& backups);
 
+bool IsFinished(const FaultList& list);
+// Returns "31 of 74 entries of the list of faults", with "at least" if the list is not whole yet.
+std::string ListText(const FaultList& list);
+
 }  // namespace holdfast::campaign
 
 #endif  // HARNESS_CAMPAIGN_OUTPUT_BACKUP_VERDICT_H_

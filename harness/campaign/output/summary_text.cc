@@ -38,7 +38,9 @@ std::string Counted(int64_t count, const std::string& one, const std::string& ma
   return absl::StrCat(Grouped(count), " ", count == 1 ? one : many);
 }
 
-std::string PlansText(const Campaign& campaign) { return Counted(campaign.plans(), "plan", "plans"); }
+std::string PlansText(const Campaign& campaign) {
+  return campaign.backups().has_list() ? ListText(campaign.backups().list()) : Counted(campaign.plans(), "plan", "plans");
+}
 
 int64_t SumOfCounts(const Campaign& campaign, std::initializer_list<std::string_view> names) {
   double sum = 0;
@@ -151,7 +153,7 @@ std::string Headline(const Campaign& campaign) {
       return absl::StrCat("Inconclusive: ", campaign.notes().empty() ? "too little was judged" : campaign.notes(0),
                           " (", PlansText(campaign), ").", besides);
     default:
-      return absl::StrCat("No failure in ",
+      return absl::StrCat("No failure in ", campaign.backups().has_list() ? PlansText(campaign) + ", with " : "",
                           campaign.has_backups()
                               ? Counted(SumOfCounts(campaign, {"restores chaos"}), "restore", "restores")
                               : PlansText(campaign),

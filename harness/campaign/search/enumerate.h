@@ -42,9 +42,6 @@ struct EnumerateOptions {
 
 struct EnumerationSummary {
   std::vector<TrialReport::Points> points;  // of the nodes that were asked for
-  // These two are of a recipe: how many operations on its repository were counted, and of how many kinds.
-  uint64_t operations = 0;
-  uint64_t kinds = 0;
   std::vector<std::string> not_struck;  // in words
   uint64_t total = 0;                   // runs that are made of these
   uint64_t tried = 0;

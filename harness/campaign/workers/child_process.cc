@@ -59,10 +59,11 @@ bool ReceiveAll(int fd, char* bytes, size_t size) {
 }
 
 [[noreturn]] void ServeRequests(int socket, const ChildProcess::Serve& serve) {
-  uint64_t request = 0;
-  while (ReceiveAll(socket, reinterpret_cast<char*>(&request), sizeof request)) {
+  for (uint64_t size = 0; ReceiveAll(socket, reinterpret_cast<char*>(&size), sizeof size);) {
+    std::string request(size, '\0');
+    if (!ReceiveAll(socket, request.data(), size)) break;
     const std::string reply = serve(request);
-    const uint64_t size = reply.size();
+    size = reply.size();
     if (!SendAll(socket, reinterpret_cast<const char*>(&size), sizeof size)) break;
     if (!SendAll(socket, reply.data(), reply.size())) break;
   }
@@ -131,10 +132,11 @@ ChildProcess::~ChildProcess() {
   if (errors_ >= 0) close(errors_);
 }
 
-void ChildProcess::Ask(uint64_t request) {
+void ChildProcess::Ask(const std::string& request) {
   error_head_.clear();
   error_tail_.clear();
-  if (!SendAll(socket_, reinterpret_cast<const char*>(&request), sizeof request)) gone_ = true;
+  const uint64_t size = request.size();
+  if (!SendAll(socket_, reinterpret_cast<const char*>(&size), sizeof size) || !SendAll(socket_, request.data(), size)) gone_ = true;
 }
 
 void ChildProcess::Read() {

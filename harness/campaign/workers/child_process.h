@@ -1,4 +1,4 @@
-// A forked child that answers numbered requests, one at a time, and whose death is a result like any other.
+// A forked child that answers requests, one at a time, and whose death is a result like any other.
 //
 // The child dies with its parent, and is killed and reaped by the destructor: none survives. It is a process group of
 // its own, so that Ctrl-C reaches the parent alone. Fork before this process opens a store or starts a thread: a child
@@ -26,7 +26,7 @@ namespace holdfast::campaign {
 class ChildProcess {
  public:
   // Runs in the child, for each request; gives the reply.
-  using Serve = std::function<std::string(uint64_t request)>;
+  using Serve = std::function<std::string(const std::string& request)>;
 
   static absl::StatusOr<std::unique_ptr<ChildProcess>> Fork(const Serve& serve);
   ~ChildProcess();
@@ -34,7 +34,7 @@ class ChildProcess {
   ChildProcess& operator=(const ChildProcess&) = delete;
 
   // REQUIRES: the last request was answered. If the child is gone, the next Read says so.
-  void Ask(uint64_t request);
+  void Ask(const std::string& request);
   // Takes in what the child has sent so far; never blocks.
   void Read();
   // The reply, once it is whole.

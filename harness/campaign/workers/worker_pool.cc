@@ -61,7 +61,9 @@ class Pool {
  public:
   Pool(const WorkerPoolOptions& options, const Runs& runs)
       : options_(options), runs_(runs), lanes_(static_cast<size_t>(std::max(options.jobs, 1))) {
-    serve_ = [&runs](uint64_t number) { return runs.run(number).SerializeAsString(); };
+    serve_ = [&runs](const std::string& request) {
+      return (runs.input ? runs.run_input(request) : runs.run(std::stoull(request))).SerializeAsString();
+    };
   }
 
   absl::Status Run() {
@@ -103,7 +105,7 @@ class Pool {
     lane->number = number;
     lane->deadline = Clock::now() + std::chrono::milliseconds(options_.timeout_ms);
     lane->kept_waiting = lane->child->TimeKeptWaiting();
-    lane->child->Ask(*number);
+    lane->child->Ask(runs_.input ? runs_.input(*number) : absl::StrCat(*number));
     return absl::OkStatus();
   }
 
@@ -195,6 +197,8 @@ class Pool {
 
   void Finish(Lane* lane, TrialReport report) {
     const uint64_t number = *std::exchange(lane->number, std::nullopt);
+    if (report.retires_child()) lane->tasks_left = 0;
+    if (runs_.input) no_more_ = false;
     const Clock::time_point start = Clock::now();
     runs_.done(number, std::move(report));
     const Clock::duration spent = Clock::now() - start;

@@ -62,7 +62,7 @@ class RepositoryModel {
   bool IsNewestAbandoned(uint32_t period) const;
 
  private:
-  const bool has_archive_;
+  bool has_archive_;
   std::vector<Backup> backups_;  // those that may be in the repository, the oldest first
   std::vector<Mark> marks_;
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded

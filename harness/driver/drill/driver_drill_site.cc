@@ -9,9 +9,10 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
+#include "absl/strings/str_join.h"
+#include "harness/driver/drill/restore_action.h"
+#include "harness/driver/host/programs.h"
 #include "harness/driver/host/server_files.h"
 #include "harness/history/utf8.h"
 #include "harness/plan/drill_calls.h"
@@ -23,7 +24,6 @@ namespace {
 using plan::Drill;
 
 constexpr int64_t kShutdownMsMax = 30'000;
-constexpr int kLastKindsRead = 2;
 constexpr std::streamoff kLogBytesShown = 8'000;
 constexpr const char* kAsideSuffix = ".aside";
 constexpr const char* kOlderSuffix = ".older";
@@ -33,7 +33,8 @@ constexpr const char* kOlderSuffix = ".older";
 plan::BackupProcedure ProcedureOf(const BackupCommands& commands, const Description& system) {
   plan::BackupProcedure procedure = commands.recipe ? commands.recipe->Procedure() : plan::BackupProcedure();
   procedure.is_durable |= commands.is_durable;
-  procedure.has_timelines = system.timelines();
+  procedure.has_timelines = system.timelines() && procedure.is_recipe;
+  procedure.can_be_reset = commands.is_sandboxed() && commands.sandbox->writable.empty();
   return procedure;
 }
 
@@ -47,7 +48,7 @@ DriverDrillSite::DriverDrillSite(std::unique_ptr<LiveSystem> system, Options opt
 
 // The servers may have files of the repository open.
 DriverDrillSite::~DriverDrillSite() {
-  for (uint32_t n = 1; n <= system_->nodes().size(); ++n) system_->nodes().Kill(n);
+  EndServers();
   folders_->EndTurn();
 }
 
@@ -58,43 +59,44 @@ absl::Status DriverDrillSite::Open() {
   const absl::StatusOr<check::DatabaseState> state = status.ok() ? reader_.Survey() : status;
   if (!state.ok()) return state.status();
   original_ = *state;
-  if (const std::optional<std::set<std::string>>& sample = options_.groundwork.sample_objects) {
+  if (const std::optional<std::set<std::string>>& sample = options_.preparation.sample_objects) {
     std::ranges::set_difference(WholesOf(*state), *sample, std::inserter(users_objects_, users_objects_.end()));
   }
   return absl::OkStatus();
 }
 
 absl::Status DriverDrillSite::Populate() {
-  auto repository = RepositoryDisk::Open(
-      system_.get(), options_.faults == plan::DrillFaults::kNone ? std::nullopt : std::optional(options_.disk),
-      options_.commands.sandbox.value_or(SandboxOptions()).repositories);
+  const Preparation& preparation = options_.preparation;
+  const bool has_faults = options_.faults != plan::DrillFaults::kNone;
+  std::vector<std::string> places = options_.commands.sandbox.value_or(SandboxOptions()).repositories;
+  if (has_faults) places.insert(places.end(), preparation.folders.reached.begin(), preparation.folders.reached.end());
+  auto repository = RepositoryDisk::Open(system_.get(), has_faults ? std::optional(options_.disk) : std::nullopt, places);
   if (!repository.ok()) return repository.status();
   repository_ = *std::move(repository);
-  commands_ =
-      std::make_unique<ProcedureCommands>(system_.get(), options_.commands, repository_->directory(), options_.choices);
-  const Groundwork& groundwork = options_.groundwork;
+  commands_ = std::make_unique<ProcedureCommands>(system_.get(), options_.commands, repository_->Folders(), options_.choices);
+  if (procedure_.can_be_reset) states_.emplace(system_.get(), repository_.get(), &commands_->own_names(), kAsideSuffix);
   for (const Description::Hazard& hazard : system_->description().hazards()) {
-    if (std::ranges::count(groundwork.hazards, hazard.name()) == 0) continue;
+    if (std::ranges::count(preparation.hazards, hazard.name()) == 0) continue;
     remarks_.insert(absl::StrCat(
-        groundwork.has_met_hazards
+        preparation.has_met_hazards
             ? "warning: your commands meet a known defect, so the sample was tested without such values: "
             : "the sample lacked values that meet a known defect, as a trial of them could have changed your files: ",
         hazard.warning()));
   }
   const absl::Status started = system_->Start();
-  if (!started.ok() || !groundwork.image.empty()) return started;
+  if (!started.ok() || !preparation.image.empty()) return started;
   Request populate = SampleRequest();
-  populate.mutable_populate()->mutable_without()->Add(groundwork.hazards.begin(), groundwork.hazards.end());
+  populate.mutable_populate()->mutable_without()->Add(preparation.hazards.begin(), preparation.hazards.end());
   return system_->Ask(populate).status();
 }
 
 absl::Status DriverDrillSite::Load() {
-  const Groundwork& groundwork = options_.groundwork;
-  commands_->set_load_ms(groundwork.load_ms);
-  if (!options_.commands.load.empty() && !groundwork.why_no_image.empty()) {
-    remarks_.insert("--load ran again for each plan, since " + groundwork.why_no_image);
+  const Preparation& preparation = options_.preparation;
+  commands_->set_load_ms(preparation.load_ms);
+  if (!options_.commands.load.empty() && !preparation.why_no_image.empty()) {
+    remarks_.insert("--load ran again for each plan, since " + preparation.why_no_image);
   }
-  return groundwork.image.empty() ? commands_->Load() : absl::OkStatus();
+  return preparation.image.empty() ? commands_->Load() : absl::OkStatus();
 }
 
 absl::Status DriverDrillSite::SetUp() {
@@ -114,13 +116,15 @@ absl::Status DriverDrillSite::KeepMachine() {
   return absl::OkStatus();
 }
 
-std::string DriverDrillSite::ChangedFile() const {
+std::vector<std::filesystem::path> DriverDrillSite::ChangedFiles() const {
+  std::vector<std::filesystem::path> paths;
   std::error_code error;
   const SandboxOptions sandbox = options_.commands.sandbox.value_or(SandboxOptions());
   for (const std::string& folder : sandbox.repositories) {
-    if (!std::filesystem::is_empty(folder, error)) return folder;
+    if (!std::filesystem::is_empty(folder, error)) paths.emplace_back(folder);
   }
-  return machine_ ? machine_->FirstChange() : "";
+  if (machine_) std::ranges::move(machine_->Changes(), std::back_inserter(paths));
+  return paths;
 }
 
 std::vector<check::ObjectKind> DriverDrillSite::Kinds() const {
@@ -144,6 +148,10 @@ std::string DriverDrillSite::WhyNot(Drill::Fault fault) const {
 std::string DriverDrillSite::WhyImpossible(Drill::Fault fault) const {
   const bool is_power_loss = fault == Drill::POWER || fault == Drill::POWER_AFTER;
   if (is_power_loss && !has_notifier_) return "sync() can't be caught without a seccomp notifier";
+  if (const std::set<std::string>& unreached = options_.preparation.folders.unreached; is_power_loss && !unreached.empty()) {
+    return absl::StrCat("no power loss reaches your files in ", history::ReadableText(absl::StrJoin(unreached, ", ")),
+                        "; name their folder with --repository");
+  }
   return fault >= Drill::IO_ERROR && repository_ != nullptr ? repository_->why_plain() : "";
 }
 
@@ -155,19 +163,17 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   if (status.ok()) status = Change(step.drill().changes(), step.salt(), &period);
   absl::StatusOr<check::DatabaseState> state = !status.ok() ? status : original_ ? *original_ : reader_.Survey();
   if (!state.ok()) return state.status();
+  if (std::exchange(is_as_saved_, false) && step.drill().changes() == 0) originals_[*state_].survey = *state;
   period.seen.before = *std::move(state);
 
   plan::Step possible = step;
   const Drill::Action action = step.drill().action();
-  const bool has_calls = !counted_[action].calls.empty() || step.drill().has_call();
-  if (!WhyImpossible(step.drill().fault()).empty() || (step.drill().fault() == Drill::POWER_AFTER && !has_calls)) {
-    possible.mutable_drill()->clear_fault();
-  }
+  if (!WhyImpossible(step.drill().fault()).empty()) possible.mutable_drill()->clear_fault();
   // Only the last backup is in question, if nothing is promised for a power loss.
   if (!procedure_.is_durable && repository_->disk() != nullptr) status = repository_->disk()->Sync();
   const std::optional<SandboxOptions>& sandbox = options_.commands.sandbox;
   if (!procedure_.is_recipe && (!sandbox || !sandbox->writable.empty())) folders_->AwaitTurn();
-  LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action]},
+  LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action], procedure_.archives && procedure_.has_timelines},
                    backup, possible);
   if (status.ok()) status = run.Run(&period);
   if (!status.ok()) return status;
@@ -180,14 +186,27 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
                                      : "without a sandbox, a watch on your commands would take sudo from them",
                                  ", so backups were not slowed, and fewer faults struck them"));
   }
+  if (const std::optional<Strike>& strike = period.command.strike) {
+    period.has_disturbed_archiver = period.seen.has_crashed || (strike->place && IsOfArchiver(*strike->place));
+  }
+  if (!procedure_.is_recipe) period.command.lines = {absl::StrCat(backup)};
+  if (!procedure_.is_recipe && period.beside) period.beside->lines = {absl::StrCat(backup + 1)};
   std::error_code error;
-  period.is_elsewhere = !procedure_.is_recipe && std::filesystem::is_empty(commands_->Backup(backup).folder, error);
-  if (!period.is_elsewhere) folders_->EndAllTurns();
+  const bool is_empty = !procedure_.is_recipe && std::filesystem::is_empty(commands_->Backup(backup).folder, error);
+  // A fault may have kept the command from writing, or have taken its files.
+  if (period.command.succeeded && !period.command.strike) keeps_backups_elsewhere_ = is_empty;
+  period.is_elsewhere = is_empty && keeps_backups_elsewhere_;
+  if (!is_empty) folders_->EndAllTurns();
 
   state = reader_.Survey();
   if (!state.ok()) return state.status();
   original_ = period.seen.after = *std::move(state);
   return period;
+}
+
+bool DriverDrillSite::IsOfArchiver(const Drill::Call& pattern) const {
+  const auto archiving = counted_.find(Drill::ARCHIVE);
+  return procedure_.has_timelines && archiving != counted_.end() && plan::CountOf(pattern, archiving->second.calls) > 0;
 }
 
 absl::Status DriverDrillSite::Change(uint32_t commands, uint64_t salt, Period* period) {
@@ -218,6 +237,7 @@ absl::Status DriverDrillSite::SetOriginalAside() {
 
 absl::Status DriverDrillSite::BringOriginalBack() {
   if (!std::exchange(is_aside_, false)) return absl::OkStatus();
+  EndServers();
   const absl::Status exchanged = ExchangeFiles(&system_->nodes(), kAsideSuffix);
   return exchanged.ok() ? StartAsOriginal() : exchanged;
 }
@@ -225,7 +245,7 @@ absl::Status DriverDrillSite::BringOriginalBack() {
 absl::Status DriverDrillSite::StartAsOriginal() {
   if (absl::Status back = RollMachineBack(); !back.ok()) return back;
   machine_.reset();
-  original_.reset();
+  original_ = is_as_saved_ ? originals_[*state_].survey : std::nullopt;
   has_restored_server_ = false;
   system_->set_goes_on(true);
   absl::Status status = system_->StartRestored();
@@ -243,7 +263,8 @@ absl::Status DriverDrillSite::KeepFiles() {
 }
 
 absl::Status DriverDrillSite::ReturnToFiles(bool on_new_timeline) {
-  is_aside_ = false;
+  is_aside_ = is_as_saved_ = false;
+  EndServers();
   absl::Status status = ExchangeFiles(&system_->nodes(), kOlderSuffix);
   Request promote;
   promote.mutable_promote();
@@ -251,104 +272,116 @@ absl::Status DriverDrillSite::ReturnToFiles(bool on_new_timeline) {
   return status.ok() ? StartAsOriginal() : status;
 }
 
+// --- Saved states
+
+absl::StatusOr<uint32_t> DriverDrillSite::SaveState() {
+  absl::Status status = SetOriginalAside();
+  EndServers();
+  status.Update(RollMachineBack());
+  const absl::StatusOr<uint32_t> state = status.ok() ? states_->Save() : status;
+  if (!state.ok()) return state;
+  originals_.push_back({.last_transaction = last_transaction_});
+  if (status = ReturnToState(*state); !status.ok()) return status;
+  return state;
+}
+
+absl::Status DriverDrillSite::ReturnToState(uint32_t state) {
+  EndServers();
+  absl::Status status = std::exchange(is_aside_, true) ? absl::OkStatus() : ExchangeFiles(&system_->nodes(), kAsideSuffix);
+  if (status.ok()) status = states_->Return(state);
+  state_ = state;
+  is_as_saved_ = true;
+  last_transaction_ = originals_[state].last_transaction;
+  machine_.reset();
+  return status;
+}
+
+std::vector<check::FileChange> DriverDrillSite::Changes() const {
+  std::vector<check::FileChange> changes = states_->Changes(*state_);
+  const auto archiving = counted_.find(Drill::ARCHIVE);
+  if (!procedure_.has_timelines || archiving == counted_.end()) return changes;
+  std::set<std::string> shapes;
+  for (const Drill::Call& call : archiving->second.calls) {
+    const std::string& operation = call.operation();
+    if (operation == "create" || operation == "rename" || operation == "link") shapes.insert(call.shape());
+  }
+  for (check::FileChange& change : changes) change.is_archived_log = shapes.contains(change.shape);
+  return changes;
+}
+
 // --- Restores
 
 absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& target, Server server,
                                                              const plan::Step& step) {
   system_->set_goes_on(server == Server::kSuccessor);
-  const bool keeps_server = has_restored_server_ && (server == Server::kAsItIs || server == Server::kFilled);
-  absl::Status status = !keeps_server               ? MakeNewServer(server)
+  const Drill::Fault fault = step.drill().restore_fault();
+  const bool fills_server = fault == Drill::SERVER_DISK_FULL && repository_->disk() != nullptr;
+  const bool keeps_server = has_restored_server_ && !fills_server && (server == Server::kAsItIs || server == Server::kFilled);
+  const bool notes_paths = state_ && !keeps_server && fault == Drill::NO_FAULT && repository_->disk() != nullptr;
+  absl::Status status = !keeps_server               ? MakeNewServer(server, notes_paths)
                         : server == Server::kFilled ? RollMachineBack()
                                                     : absl::OkStatus();
+  if (status.ok() && fills_server) status = MountServerDisk();
+  // Only a restore on such a disk shows how much a restore writes there.
+  if (status.ok() && fills_server && !counted_restores_[target.kind].server_appends && step.drill().at_permille() > 0) {
+    status = RunRestore(target, {}).status();
+    if (status.ok()) status = MakeNewServer(server, /*notes_paths=*/false);
+    if (status.ok()) status = MountServerDisk();
+  }
   has_restored_server_ = server != Server::kSuccessor;
-  if (status.ok()) status = repository_->TakeCalls().status();
-  if (!status.ok()) return status;
-  const Drill::Fault fault = step.drill().restore_fault();
-  CountedOperations& counted = counted_restores_[target.kind];
-  std::vector<Drill::Call> reads = counted.calls;
-  std::erase_if(reads, [](const Drill::Call& call) { return plan::CanStrikeAt(Drill::KILL, call); });
-  // The server's recovery reads last, and reads only a few kinds of files, so it would seldom get its turn.
-  if (std::ssize(reads) > kLastKindsRead && step.salt() % 2 == 0)
-    reads.erase(reads.begin(), reads.end() - kLastKindsRead);
-  Ambush ambush(
-      system_.get(), repository_.get(),
-      {.fault = fault, .call = fault == Drill::IO_ERROR ? plan::ChooseCall(step, fault, reads) : std::nullopt});
-  // The watch takes time, so it counts only one restore.
-  UserBackup::Company company{.on_poll = [&ambush] { ambush.Poll(); }};
-  if (fault != Drill::NO_FAULT || !counted.system_calls) {
-    company.watch = counted.WatchFor(fault, step.drill().at_permille(), system_.get());
+  absl::StatusOr<Restored> restored = status.ok() ? RunRestore(target, step) : status;
+  if (restored.ok() && notes_paths) {
+    absl::StatusOr<process::PathsSeen> paths = repository_->disk()->TakePaths();
+    if (!paths.ok()) return paths.status();
+    restored->read = {std::move(paths->looked_up), std::move(paths->listed)};
   }
-  absl::StatusOr<CommandRun> run = commands_->Run(commands_->Restore(target), company);
-  if (!run.ok()) return run.status();
-  Restored restored{.command = *std::move(run)};
-  for (const Description::Hazard& hazard : system_->description().hazards()) {
-    if (!absl::StrContains(restored.command.ending, hazard.complaint())) continue;
-    absl::StrAppend(&restored.command.ending, "; your data meets a known defect: ", hazard.warning());
-  }
-  if (fault == Drill::NO_FAULT && company.watch && restored.command.succeeded) {
-    counted.system_calls = system_->user_backup()->details().counts;
-  }
-  status = ReadRestored(&ambush, &restored);
-  status.Update(ambush.End());
-  const absl::StatusOr<std::vector<Drill::Call>> calls = repository_->TakeCalls();
-  if (!status.ok() || !calls.ok()) return status.ok() ? calls.status() : status;
-  if (fault == Drill::NO_FAULT) counted.Add(*calls);
   if (server == Server::kSuccessor) {
-    is_aside_ = false;
+    is_aside_ = is_as_saved_ = false;
     original_.reset();
     machine_.reset();
   }
   return restored;
 }
 
-absl::Status DriverDrillSite::ReadRestored(Ambush* ambush, Restored* restored) {
-  CommandRun& command = restored->command;
-  const bool was_struck = !ambush->struck().empty();
-  absl::Status status;
-  if (command.succeeded) {
-    // Recovery reads the archive, and a server that gives it up has often taken connections already.
-    system_->set_on_wait([&] {
-      ambush->Poll();
-      if (system_->nodes().IsUp(1)) return absl::OkStatus();
-      return absl::UnavailableError("the server of node 1 has ended; the last line of its log: " +
-                                    system_->nodes().LastLogLine(1));
-    });
-    status = system_->user_backup()->StartServers();
-    system_->set_on_wait(nullptr);
-    if (absl::IsDeadlineExceeded(status)) return status;
-  }
-  command.struck += ambush->struck();
-  command.place = ambush->place();
-  if (!status.ok() && !was_struck && !ambush->struck().empty()) command.succeeded = false;
-  if (!command.succeeded && (!command.struck.empty() || !system_->nodes().IsUp(1))) return absl::OkStatus();
-  restored->has_started = status.ok();
-  absl::StatusOr<check::DatabaseState> state = status.ok() ? reader_.Survey() : status;
-  if (state.ok()) {
-    restored->state = *std::move(state);
-    return absl::OkStatus();
-  }
-  const bool is_of_backup = restored->has_started ? absl::IsDataLoss(state.status()) : absl::IsUnavailable(status);
-  if (!is_of_backup && command.succeeded) return state.status();
-  restored->why_no_state = system_->user_backup()->secrets().Masked(
-      absl::StrReplaceAll(state.status().message(), {{system_->guard().directory() + "/", ""}}));
-  return absl::OkStatus();
+absl::StatusOr<DrillSite::Restored> DriverDrillSite::RunRestore(const Target& target, const plan::Step& step) {
+  return RestoreAction({system_.get(), repository_.get(), commands_.get(), &beside_, &reader_,
+                        &counted_restores_[target.kind], server_disk_.get()},
+                       step)
+      .Run(target);
 }
 
-absl::Status DriverDrillSite::MakeNewServer(Server server) {
-  system_->nodes().ReusePrepared();
+void DriverDrillSite::EndServers() {
   for (uint32_t n = 1; n <= system_->nodes().size(); ++n) system_->nodes().Kill(n);
+  server_disk_.reset();
+  has_restored_server_ = false;
+}
+
+absl::Status DriverDrillSite::MakeNewServer(Server server, bool notes_paths) {
+  system_->nodes().ReusePrepared();
+  EndServers();
   absl::Status status = machine_ ? RollMachineBack() : KeepMachine();
+  if (status.ok() && notes_paths) status = repository_->NotePaths();
   if (status.ok()) status = system_->StartAnew();
   Request provide = SampleRequest();
   provide.mutable_provide()->set_nothing(server == Server::kBare);
   return status.ok() ? system_->Ask(provide).status() : status;
 }
 
-// --- Both
-
-uint64_t DriverDrillSite::ElapsedMs() const {
-  return static_cast<uint64_t>((std::chrono::steady_clock::now() - made_) / std::chrono::milliseconds(1));
+absl::Status DriverDrillSite::MountServerDisk() {
+  SystemNodes& nodes = system_->nodes();
+  nodes.Terminate(1, kShutdownMsMax);
+  auto disk = process::MountedDisk::Mount(nodes.places()[0].dir(), {.disk_binary = ProgramBeside("holdfast-disk"),
+                                                                    .mark = system_->guard().mark(),
+                                                                    .spared = {getpid()},
+                                                                    .counts_calls = true});
+  if (!disk.ok()) return disk.status();
+  server_disk_ = *std::move(disk);
+  absl::Status status = nodes.Start(1);
+  if (status.ok()) status = system_->WaitUntilReady();
+  return status.ok() ? AwaitService(system_.get()) : status;
 }
+
+// --- Both
 
 std::vector<std::string> DriverDrillSite::Remarks() const {
   std::vector<std::string> remarks(remarks_.begin(), remarks_.end());
@@ -356,6 +389,11 @@ std::vector<std::string> DriverDrillSite::Remarks() const {
   if (system_->user_backup()->has_changed_owners()) {
     remarks.emplace_back(
         "a restore left files that do not belong to the database's user; Holdfast changed their owner");
+  }
+  for (const std::string& folder : options_.preparation.folders.reached) {
+    if (repository_ == nullptr || repository_->disk() == nullptr) break;
+    remarks.push_back(absl::StrCat("your backup command writes to ", history::ReadableText(folder),
+                                   ", so a copy of that folder lay on Holdfast's disk; the sandbox has undone all changes"));
   }
   if (options_.commands.recipe)
     std::ranges::move(UnusedExecutables(*options_.commands.recipe), std::back_inserter(remarks));

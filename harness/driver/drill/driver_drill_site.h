@@ -5,7 +5,7 @@
 #ifndef HARNESS_DRIVER_DRILL_DRIVER_DRILL_SITE_H_
 #define HARNESS_DRIVER_DRILL_DRIVER_DRILL_SITE_H_
 
-#include <chrono>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -16,7 +16,9 @@
 #include "harness/cluster/drill_site.h"
 #include "harness/driver/drill/loaded_action.h"
 #include "harness/driver/drill/sample_reader.h"
+#include "harness/driver/drill/saved_states.h"
 #include "harness/driver/drill/shared_folders.h"
+#include "harness/driver/drill/written_folders.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/driver/sandbox/file_checkpoint.h"
 #include "harness/plan/generate/drill_plans.h"
@@ -29,7 +31,7 @@ plan::BackupProcedure ProcedureOf(const BackupCommands& commands, const Descript
 class DriverDrillSite final : public DrillSite {
  public:
   // What was done once for all plans; see preflight.h.
-  struct Groundwork {
+  struct Preparation {
     std::vector<std::string> hazards = {};  // the names of those that the sample goes without
     bool has_met_hazards = false;           // Otherwise the commands could not be tried on them.
     std::string image = {};  // Not empty: the server's files after --load, with which the system was created.
@@ -37,13 +39,14 @@ class DriverDrillSite final : public DrillSite {
     uint64_t load_ms = 0;
     // ObjectId::Whole of all objects before --load and the recipe's `setup`; nullopt if there is neither.
     std::optional<std::set<std::string>> sample_objects = {};
+    WrittenFolders folders = {};  // in which a pair of commands keeps backups
   };
   struct Options {
     BackupCommands commands;
     plan::DrillFaults faults = plan::DrillFaults::kNone;      // those of the campaign
     process::disk::Model disk = process::disk::Model::kExt4;  // of the repository
     std::vector<std::string> choices = {};                    // of the recipe, as "NAME=value"
-    Groundwork groundwork = {};
+    Preparation preparation = {};
   };
   // `folders` outlives the object.
   DriverDrillSite(std::unique_ptr<LiveSystem> system, Options options, const SharedFolders* folders);
@@ -59,8 +62,9 @@ class DriverDrillSite final : public DrillSite {
   SampleReader& reader() { return reader_; }
   // Remembers the files of the sandbox, if there is one. The next new server finds them as they are now.
   absl::Status KeepMachine();
-  // Returns a file of the sandbox or of a repository that has changed since; empty if there is none.
-  std::string ChangedFile() const;
+  // Returns the files of the sandbox that have changed since, and the repositories that are not empty.
+  std::vector<std::filesystem::path> ChangedFiles() const;
+  absl::Status RollMachineBack() { return machine_ ? machine_->RollBack() : absl::OkStatus(); }
 
   plan::BackupProcedure Procedure() const override { return procedure_; }
   std::vector<check::ObjectKind> Kinds() const override;
@@ -75,7 +79,9 @@ class DriverDrillSite final : public DrillSite {
   absl::StatusOr<Restored> Restore(const Target& target, Server server, const plan::Step& step) override;
   absl::Status KeepFiles() override;
   absl::Status ReturnToFiles(bool on_new_timeline) override;
-  uint64_t ElapsedMs() const override;
+  absl::StatusOr<uint32_t> SaveState() override;
+  absl::Status ReturnToState(uint32_t state) override;
+  std::vector<check::FileChange> Changes() const override;
   std::vector<std::string> Remarks() const override;
   std::string Logs() const override;
   Secrets KnownSecrets() const override { return system_->user_backup()->secrets(); }
@@ -87,16 +93,23 @@ class DriverDrillSite final : public DrillSite {
   absl::Status Change(uint32_t commands, uint64_t salt, Period* period);
   absl::Status BringOriginalBack();
   absl::Status StartAsOriginal();
-  absl::Status MakeNewServer(Server server);
-  // Starts the server that a restore has left, if that is of use, and looks at it.
-  absl::Status ReadRestored(Ambush* ambush, Restored* restored);
-  absl::Status RollMachineBack() { return machine_ ? machine_->RollBack() : absl::OkStatus(); }
+  bool IsOfArchiver(const plan::Drill::Call& pattern) const;
+  // Kills all servers, and takes the disk of a restored one away.
+  void EndServers();
+  absl::Status MakeNewServer(Server server, bool notes_paths);
+  // Starts the new server again with a disk that can be filled.
+  absl::Status MountServerDisk();
+  absl::StatusOr<Restored> RunRestore(const Target& target, const plan::Step& step);
+
+  struct SavedOriginal {
+    uint32_t last_transaction = 0;
+    std::optional<check::DatabaseState> survey = {};  // after a start from the saved files
+  };
 
   const std::unique_ptr<LiveSystem> system_;
   const Options options_;
   const plan::BackupProcedure procedure_;
   const SharedFolders* const folders_;
-  const std::chrono::steady_clock::time_point made_ = std::chrono::steady_clock::now();
   std::unique_ptr<RepositoryDisk> repository_;
   std::unique_ptr<ProcedureCommands> commands_;
   UserBackup beside_;
@@ -109,8 +122,14 @@ class DriverDrillSite final : public DrillSite {
   std::map<plan::Drill::Action, CountedOperations> counted_;
   std::map<plan::Drill::Target, CountedOperations> counted_restores_;
   bool has_notifier_ = true;  // No backup has shown that the machine lacks one.
+  bool keeps_backups_elsewhere_ = false;
   uint32_t last_transaction_ = 0;
   std::set<std::string> remarks_;
+  std::unique_ptr<process::MountedDisk> server_disk_;  // of the restored server; may be null
+  std::optional<SavedStates> states_;
+  std::vector<SavedOriginal> originals_;  // by the number of the state
+  std::optional<uint32_t> state_;         // that was last saved or returned to
+  bool is_as_saved_ = false;              // The original has not changed since.
 };
 
 }  // namespace holdfast::driver

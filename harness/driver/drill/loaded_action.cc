@@ -27,7 +27,7 @@ constexpr std::chrono::seconds kStandStillMax(8);
 // not archived by then is not expected of the archive.
 constexpr std::chrono::seconds kStruckArchivingMax(15);
 constexpr std::chrono::seconds kArchivingMax(6);
-// A fault that waits for the end of an archiving would not strike without it.
+// A fault that waits for the end of an archiving would not strike without it, and a count would lack operations.
 constexpr std::chrono::seconds kAwaitedArchivingMax(60);
 constexpr int kActionPollMs = 10;
 constexpr int kCheckpointsInAPause = 3;
@@ -44,6 +44,10 @@ CommandFault CommandFaultOf(Drill::Fault fault) {
       return CommandFault::kFullDisk;
     case Drill::LAST_WRITE:
       return CommandFault::kLastWrite;
+    case Drill::PAUSE:
+    case Drill::TWICE:
+    case Drill::EXPIRY:
+      return CommandFault::kPause;
     default:
       return CommandFault::kNone;
   }
@@ -58,14 +62,42 @@ void CountedOperations::Add(const std::vector<Drill::Call>& newer) {
   calls.insert(calls.end(), newer.begin(), newer.end());
 }
 
-CommandWatch::Options CountedOperations::WatchFor(Drill::Fault fault, uint32_t at_permille, LiveSystem* system) const {
+CommandWatch::Options CountedOperations::WatchFor(Drill::Fault fault, const Drill& drill, LiveSystem* system) const {
+  CommandWatch::Options watch{.fault = CommandFaultOf(fault), .data_prefix = system->guard().directory() + "/node-"};
+  if (const Drill::Call& call = drill.call(); plan::IsSystemCall(call)) {
+    watch.kind = {call.program(), call.operation(), call.shape()};
+    watch.ordinal = call.nth();
+    return watch;
+  }
+  if (watch.fault == CommandFault::kPause) watch.fault = CommandFault::kNone;
   const OperationCounts counts = system_calls.value_or(OperationCounts());
-  const uint64_t all = fault == Drill::FULL_DISK    ? counts.long_writes
-                       : fault == Drill::LAST_WRITE ? counts.short_writes
-                                                    : counts.steps;
-  return {.fault = CommandFaultOf(fault),
-          .ordinal = std::min(all, 1 + all * at_permille / 1000),
-          .data_prefix = system->guard().directory() + "/node-"};
+  watch.ordinal = plan::NthOf(fault == Drill::FULL_DISK    ? counts.long_writes
+                              : fault == Drill::LAST_WRITE ? counts.short_writes
+                                                           : counts.steps,
+                              drill.at_permille());
+  return watch;
+}
+
+void CompleteStrike(Drill::Fault fault, const Drill& drill, CommandRun* command) {
+  if (!command->strike) return;
+  command->strike->fault = fault;
+  command->strike->action = drill.action();
+  if (drill.has_call()) command->strike->place = drill.call();
+}
+
+std::vector<Drill::Call> WithSystemCalls(std::vector<Drill::Call> calls, const UserBackup& user) {
+  const std::optional<OperationCounts>& counts = user.details().counts;
+  if (counts) calls.insert(calls.end(), counts->kinds.begin(), counts->kinds.end());
+  return calls;
+}
+
+std::optional<UserBackup::Ending> AwaitSecondCommand(LiveSystem* system, UserBackup* second) {
+  std::optional<UserBackup::Ending> ending;
+  for (const auto go_on = ActionClock::now() + kStandStillMax; !ending && ActionClock::now() < go_on;) {
+    ending = second->Poll(kActionPollMs);
+    system->channel().Run(0);
+  }
+  return ending;
 }
 
 absl::Status AwaitService(LiveSystem* system) {
@@ -98,17 +130,22 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
   if (status.ok()) status = parts_.repository->TakeCalls().status();
   if (!status.ok()) return status;
 
-  Ambush ambush(&system_, parts_.repository,
-                {.fault = drill_.fault(),
-                 .call = call_,
-                 .salt = step_.salt(),
-                 .meanwhile = [this] { return Meanwhile(); },
-                 .before_power_loss = [this] { writer_.Drain(kLeftLockMax); }});
+  RepositoryFault fault(&system_, parts_.repository,
+                        {.fault = drill_.fault(),
+                         .action = drill_.action(),
+                         .call = call_,
+                         .salt = step_.salt(),
+                         .meanwhile = [this] { return Meanwhile(); },
+                         .before_power_loss = [this] { writer_.Drain(kLeftLockMax); }});
   // If the server runs no archive command, the recipe fetches the log itself.
   const bool is_command =
       drill_.action() == Drill::BACKUP || drill_.action() == Drill::EXPIRE || !system_.description().timelines();
-  absl::StatusOr<CommandRun> run = is_command ? RunCommand(&ambush) : Archive(&ambush);
-  status = ambush.End();
+  absl::StatusOr<CommandRun> run = is_command ? RunCommand(&fault) : AwaitArchiver(&fault, /*finishes_segment=*/true);
+  // Otherwise the clock would decide which of the archiver's operations belong to this backup.
+  if (run.ok() && run->succeeded && is_command && drill_.is_calm() && parts_.has_archiver && !fault.strike()) {
+    status = AwaitArchiver(&fault, /*finishes_segment=*/false).status();
+  }
+  status.Update(fault.End());
   if (!run.ok() || !status.ok()) return run.ok() ? status : run.status();
   if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Wait();
   if (beside_ending_) {
@@ -116,58 +153,65 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
     if (!beside.ok()) return beside.status();
     period->beside = *std::move(beside);
   }
-  if (drill_.fault() == Drill::POWER_AFTER && run->succeeded) {
-    ambush.CutPower(drill_.action() == Drill::BACKUP   ? "right after a backup"
-                    : drill_.action() == Drill::EXPIRE ? "right after an expiry"
-                                                       : "right after an archiving");
-    if (status = ambush.End(); !status.ok()) return status;
-  }
-  period->command = *std::move(run);
-  period->command.struck += ambush.struck();
-  period->command.place = ambush.place();
-  period->seen.has_crashed =
-      ambush.has_cut_power() || (drill_.fault() == Drill::CRASH && !period->command.struck.empty());
-  if (period->command.struck.empty() && period->command.succeeded) {
-    absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
-    if (!calls.ok()) return calls.status();
-    parts_.counted->Add(period->calls = *std::move(calls));
-    if (is_command) parts_.counted->system_calls = system_.user_backup()->details().counts;
-  }
-  return Recover(period);
+  CommandRun& command = period->command = *std::move(run);
+  CompleteStrike(drill_.fault(), drill_, &command);
+  if (command.succeeded && !command.strike && !fault.strike()) status = AfterSuccess(&fault, is_command, period);
+  if (fault.strike()) command.strike = fault.strike();
+  period->seen.has_crashed = fault.has_cut_power() || (drill_.fault() == Drill::CRASH && command.strike);
+  return status.ok() ? Recover(period) : status;
 }
 
-absl::StatusOr<CommandRun> LoadedAction::RunCommand(Ambush* ambush) {
-  UserBackup::Company company{.on_idle = [this] { writer_.KeepBusy(); },
-                              .before_stop = [this] { writer_.Drain(kLeftLockMax); },
-                              .after_image = [this] { LetTimePass(); },
-                              .on_poll =
-                                  [this, ambush] {
-                                    ambush->Poll();
-                                    if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Poll();
-                                  }};
-  if (drill_.action() == Drill::EXPIRE) return parts_.commands->Run(parts_.commands->Expire(drill_.keep()), company);
-  if (drill_.action() != Drill::BACKUP) return parts_.commands->Run(parts_.commands->Archive(), company);
-  company.watch = parts_.counted->WatchFor(call_ ? Drill::NO_FAULT : drill_.fault(), drill_.at_permille(), &system_);
-  company.watch->pace = std::max(drill_.pace(), 1U);
-  company.on_hold = [this] { writer_.Commit(kHoldMax); };
-  return parts_.commands->Run(parts_.commands->Backup(backup_), company);
+absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command, DrillSite::Period* period) {
+  absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
+  if (!calls.ok()) return calls.status();
+  // A power loss can't harm what has written nothing to the disk.
+  const auto changes = [](const Drill::Call& call) { return plan::CanStrikeAt(Drill::POWER, call); };
+  if (drill_.fault() == Drill::POWER_AFTER && std::ranges::any_of(*calls, changes)) {
+    fault->CutPower();
+    return fault->End();
+  }
+  parts_.counted->Add(*calls);
+  if (is_command) parts_.counted->system_calls = system_.user_backup()->details().counts;
+  period->calls = is_command ? WithSystemCalls(*std::move(calls), *system_.user_backup()) : *std::move(calls);
+  return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> LoadedAction::Meanwhile() {
+absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
+  UserBackup::Hooks hooks{.watch = parts_.counted->WatchFor(call_ ? Drill::NO_FAULT : drill_.fault(), drill_, &system_),
+                          .on_pause = [fault] { fault->StandStill(); },
+                          .before_stop = [this] { writer_.Drain(kLeftLockMax); },
+                          .after_image = [this] { LetTimePass(); },
+                          .on_poll =
+                              [this, fault] {
+                                fault->Poll();
+                                if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Poll();
+                              },
+                          .asks_for_checkpoints = !drill_.is_calm()};
+  if (!drill_.is_calm()) hooks.on_idle = [this] { writer_.KeepBusy(); };
+  if (drill_.action() != Drill::BACKUP) {
+    // A fault that finds no operation on the repository has no other place in these commands.
+    if (plan::StrikesAtCall(drill_)) hooks.watch->fault = CommandFault::kNone;
+    const bool expires = drill_.action() == Drill::EXPIRE;
+    return parts_.commands->Run(expires ? parts_.commands->Expire(drill_.keep()) : parts_.commands->Archive(), hooks);
+  }
+  hooks.watch->pace = std::max(drill_.pace(), 1U);
+  hooks.watch->listing = drill_.listing() == Drill::ASCENDING    ? CommandWatch::Listing::kAscending
+                         : drill_.listing() == Drill::DESCENDING ? CommandWatch::Listing::kDescending
+                                                                 : CommandWatch::Listing::kAsStored;
+  hooks.on_hold = [this] { writer_.Commit(kHoldMax); };
+  return parts_.commands->Run(parts_.commands->Backup(backup_), hooks);
+}
+
+absl::Status LoadedAction::Meanwhile() {
   if (drill_.fault() == Drill::PAUSE) {
     for (int i = 0; i < kCheckpointsInAPause; ++i) LetTimePass();
-    return "checkpoints passed";
+    return absl::OkStatus();
   }
-  const bool is_backup = drill_.fault() == Drill::TWICE;
   const absl::Status begun = parts_.beside->Begin(
-      is_backup ? parts_.commands->Backup(backup_ + 1) : parts_.commands->Expire(drill_.keep()),
+      drill_.fault() == Drill::TWICE ? parts_.commands->Backup(backup_ + 1) : parts_.commands->Expire(drill_.keep()),
       {.on_idle = [this] { writer_.KeepBusy(); }, .before_stop = [this] { writer_.Drain(kLeftLockMax); }});
-  if (!begun.ok()) return begun;
-  for (const auto go_on = ActionClock::now() + kStandStillMax; !beside_ending_ && ActionClock::now() < go_on;) {
-    beside_ending_ = parts_.beside->Poll(kActionPollMs);
-    system_.channel().Run(0);
-  }
-  return is_backup ? "a second backup ran" : "an expiry ran";
+  if (begun.ok()) beside_ending_ = AwaitSecondCommand(&system_, parts_.beside);
+  return begun;
 }
 
 // The server goes on to its next segment of the log, and a checkpoint lets it forget the older ones.
@@ -194,20 +238,21 @@ absl::Status LoadedAction::MarkTime(DrillSite::Period* period) {
   return absl::UnavailableError("the sample database takes no transaction: " + writer_.last_refusal());
 }
 
-absl::StatusOr<CommandRun> LoadedAction::Archive(Ambush* ambush) {
+absl::StatusOr<CommandRun> LoadedAction::AwaitArchiver(RepositoryFault* fault, bool finishes_segment) {
   const ActionClock::time_point begun = ActionClock::now();
   Request request;
-  request.mutable_archive()->set_finish_segment(true);
+  request.mutable_archive()->set_finish_segment(finishes_segment);
   Answer answer = system_.channel().CallAndWait(request);
   if (answer.outcome() == Answer::indeterminate)
     return absl::UnavailableError("the log can't be switched: " + answer.reason());
   request.mutable_archive()->clear_finish_segment();
-  const auto unstruck_max = drill_.fault() == Drill::POWER_AFTER ? kAwaitedArchivingMax : kArchivingMax;
+  const bool is_awaited = drill_.fault() == Drill::POWER_AFTER || drill_.is_calm();
+  const auto unstruck_max = is_awaited ? kAwaitedArchivingMax : kArchivingMax;
   while (answer.outcome() != Answer::ok &&
-         ActionClock::now() < begun + (ambush->struck().empty() ? unstruck_max : kStruckArchivingMax)) {
+         ActionClock::now() < begun + (fault->strike() ? kStruckArchivingMax : unstruck_max)) {
     system_.channel().Run(kActionPollMs);
-    ambush->Poll();
-    if (ambush->has_cut_power()) break;
+    fault->Poll();
+    if (fault->has_cut_power()) break;
     answer = system_.channel().CallAndWait(request);
   }
   if (!system_.channel().health().ok()) return system_.channel().health();
@@ -222,7 +267,7 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
   SystemNodes& nodes = system_.nodes();
   check::BackupSeen& seen = period->seen;
   // A command that a fault has ended may have left a lock, which a restart takes away.
-  const auto patience = period->command.struck.empty() ? kUnhinderedCommitMax : kLeftLockMax;
+  const auto patience = period->command.strike ? kLeftLockMax : kUnhinderedCommitMax;
   absl::Status status;
   writer_.Drain(std::chrono::milliseconds(period->command.took_ms) + patience);
   seen.latest = drill_.action() == Drill::MARK_TIME ? seen.earliest : writer_.committed().size();
@@ -234,7 +279,7 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
     nodes.Kill(n);
     status.Update(nodes.Start(n));
   }
-  has_restarted_locked_server_ = writer_.is_open() && period->command.struck.empty();
+  has_restarted_locked_server_ = writer_.is_open() && !period->command.strike;
   if (status.ok()) status = system_.WaitUntilReady();
   if (status.ok()) status = AwaitService(&system_);
   if (status.ok() && !writer_.Drain(kTransactionMax)) {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "harness/cluster/drill_site.h"
-#include "harness/driver/drill/ambush.h"
 #include "harness/driver/drill/procedure_commands.h"
+#include "harness/driver/drill/repository_fault.h"
 #include "harness/driver/drill/sample_writer.h"
 
 namespace holdfast::driver {
@@ -21,12 +21,20 @@ namespace holdfast::driver {
 struct CountedOperations {
   std::optional<OperationCounts> system_calls;
   std::vector<plan::Drill::Call> calls;  // on the repository
+  std::optional<uint64_t> server_appends;  // of a restore
 
   // Kinds that only earlier runs had are kept, since the next run may be like those.
   void Add(const std::vector<plan::Drill::Call>& newer);
   // Returns the watch that lets the fault strike at a system call, if it is such a fault.
-  CommandWatch::Options WatchFor(plan::Drill::Fault fault, uint32_t at_permille, LiveSystem* system) const;
+  CommandWatch::Options WatchFor(plan::Drill::Fault fault, const plan::Drill& drill, LiveSystem* system) const;
 };
+
+// Adds what the step knows to a strike of the watch, if the command has one.
+void CompleteStrike(plan::Drill::Fault fault, const plan::Drill& drill, CommandRun* command);
+// Adds the kinds of system calls of the last command.
+std::vector<plan::Drill::Call> WithSystemCalls(std::vector<plan::Drill::Call> calls, const UserBackup& user);
+// Returns the ending of a command that runs while another one stands still, or nullopt if it seems to wait for that.
+std::optional<UserBackup::Ending> AwaitSecondCommand(LiveSystem* system, UserBackup* second);
 
 class LoadedAction {
  public:
@@ -38,6 +46,7 @@ class LoadedAction {
     UserBackup* beside;  // runs a second command
     uint32_t* last_transaction;
     CountedOperations* counted;  // of this action
+    bool has_archiver;  // The server runs an archive command of the procedure.
   };
   // `backup` is as in DrillSite::Perform. The step's fault must be one that this site allows.
   LoadedAction(const Parts& parts, uint32_t backup, const plan::Step& step);
@@ -47,10 +56,12 @@ class LoadedAction {
   bool has_restarted_locked_server() const { return has_restarted_locked_server_; }
 
  private:
-  absl::StatusOr<CommandRun> RunCommand(Ambush* ambush);
-  absl::StatusOr<CommandRun> Archive(Ambush* ambush);
+  absl::StatusOr<CommandRun> RunCommand(RepositoryFault* fault);
+  absl::StatusOr<CommandRun> AwaitArchiver(RepositoryFault* fault, bool finishes_segment);
+  // Counts the operations of a command that has succeeded, and cuts the power if that is its fault.
+  absl::Status AfterSuccess(RepositoryFault* fault, bool is_command, DrillSite::Period* period);
   absl::Status MarkTime(DrillSite::Period* period);
-  absl::StatusOr<std::string> Meanwhile();
+  absl::Status Meanwhile();
   void LetTimePass();
   // Brings the original back into service, whatever the command has left.
   absl::Status Recover(DrillSite::Period* period);

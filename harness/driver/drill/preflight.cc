@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -44,7 +45,7 @@ absl::Status TrySandbox(const LiveSystem::Options& options, const Description& d
 }
 
 DriverDrillSite::Options SiteOptionsOf(const BackupCommands& commands, const Texts& hazards) {
-  DriverDrillSite::Options site{.commands = commands, .groundwork = {.hazards = hazards}};
+  DriverDrillSite::Options site{.commands = commands, .preparation = {.hazards = hazards}};
   const Recipe recipe = commands.recipe.value_or(Recipe());
   for (const RecipeOptions::Choice& choice : recipe.options.choices()) {
     site.choices.push_back(absl::StrCat(choice.name(), "=", choice.values(0)));
@@ -65,7 +66,7 @@ Texts MetHazards(LiveSystem::Options options, const Description& description) {
   const absl::StatusOr<DrillSite::Period> saved = site.Perform(1, step);
   if (!saved.ok() || !saved->command.succeeded) return {};
   const Texts& lines = saved->command.lines;
-  const bool has_name = !site.Procedure().is_recipe || site.Procedure().restores_names;
+  const bool has_name = site.Procedure().restores_names;
   const absl::StatusOr<DrillSite::Restored> restored =
       site.Restore({has_name ? plan::Drill::NAME : plan::Drill::LATEST, 1, lines.empty() ? "" : lines.back()},
                    DrillSite::Server::kProvided, step);
@@ -113,8 +114,8 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
     why_none = "the files of these servers can't be moved";
   } else if (system->network() == nullptr && !system->description().embedded()) {
     why_none = "the server has other ports in each";
-  } else if (const std::string file = site.ChangedFile(); !file.empty()) {
-    why_none = "it changes " + history::ReadableText(file);
+  } else if (const std::vector<std::filesystem::path> files = site.ChangedFiles(); !files.empty()) {
+    why_none = "it changes " + history::ReadableText(files.front().string());
   } else if (!options.backup.load.empty()) {
     begin("--load: reading the database, and keeping its files for all plans");
     why_none = MakeImage(&site, system, image);
@@ -129,6 +130,51 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   return results;
 }
 
+// Makes one backup with the folders of the preparation on the disk. Returns nothing if it fails. Otherwise it returns an
+// empty text, the folders that can lie on the disk, another empty text, and those that can't.
+Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation& preparation) {
+  options.image = preparation.image;
+  options.keeps_data = false;
+  absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
+  if (!system.ok()) return {};
+  const SharedFolders folders;
+  const plan::DrillFaults faults = preparation.folders.reached.empty() ? plan::DrillFaults::kNone : plan::DrillFaults::kDefault;
+  DriverDrillSite site(*std::move(system), {.commands = options.backup, .faults = faults, .preparation = preparation}, &folders);
+  plan::Step step;
+  step.mutable_drill()->set_pace(1'000'000);
+  step.mutable_drill()->set_is_calm(true);
+  if (!site.Open().ok() || !site.KeepMachine().ok()) return {};
+  const absl::StatusOr<DrillSite::Period> saved = site.Perform(1, step);
+  if (!saved.ok() || !saved->command.succeeded) return {};
+  std::vector<std::filesystem::path> files = site.ChangedFiles();
+  std::erase_if(files, std::not_fn(MayBePartOfBackup));
+  std::error_code error;
+  if (!site.RollMachineBack().ok()) return {};
+  const WrittenFolders written = FoldersOf(files, std::filesystem::current_path(error));
+  Texts results = {""};
+  results.insert(results.end(), written.reached.begin(), written.reached.end());
+  results.emplace_back();
+  results.insert(results.end(), written.unreached.begin(), written.unreached.end());
+  return results;
+}
+
+absl::Status FindWrittenFolders(const LiveSystem::Options& options, DriverDrillSite::Preparation* preparation) {
+  const auto try_backup = [&](const BeginStep& begin) {
+    begin("looking where your backup command writes");
+    return TryBackup(options, *preparation);
+  };
+  absl::StatusOr<Texts> results = InChildProcess(try_backup);
+  if (!results.ok() || results->empty()) return results.status();
+  const auto between = std::find(results->begin() + 1, results->end(), "");
+  WrittenFolders& folders = preparation->folders;
+  folders = {{results->begin() + 1, between}, {between + 1, results->end()}};
+  if (folders.reached.empty()) return absl::OkStatus();
+  // A command can't remove or rename a folder in which a disk is mounted, nor link a file across its border.
+  results = InChildProcess(try_backup);
+  if (results.ok() && results->empty()) folders.unreached.merge(std::exchange(folders.reached, {}));
+  return results.status();
+}
+
 void RemoveAllBeside(const std::filesystem::path& kept) {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(kept.parent_path(), error)) {
@@ -138,8 +184,8 @@ void RemoveAllBeside(const std::filesystem::path& kept) {
 
 }  // namespace
 
-absl::StatusOr<DriverDrillSite::Groundwork> Preflight(const LiveSystem::Options& options,
-                                                      const Description& description) {
+absl::StatusOr<DriverDrillSite::Preparation> Preflight(const LiveSystem::Options& options,
+                                                      const Description& description, bool has_faults) {
   absl::StatusOr<Texts> results = Texts();
   if (options.backup.is_sandboxed()) {
     results = InChildProcess([&](const BeginStep&) -> absl::StatusOr<Texts> {
@@ -148,27 +194,32 @@ absl::StatusOr<DriverDrillSite::Groundwork> Preflight(const LiveSystem::Options&
     });
   }
   if (!results.ok()) return results.status();
-  DriverDrillSite::Groundwork groundwork;
+  DriverDrillSite::Preparation preparation;
   if (!options.backup.is_sandboxed() || !options.backup.sandbox->writable.empty()) {
-    for (const Description::Hazard& hazard : description.hazards()) groundwork.hazards.push_back(hazard.name());
+    for (const Description::Hazard& hazard : description.hazards()) preparation.hazards.push_back(hazard.name());
   } else if (options.backup.covers != covers_missing && !description.hazards().empty()) {
     results = InChildProcess([&](const BeginStep& begin) {
       begin("trying your commands on values that meet known defects");
       return MetHazards(options, description);
     });
     if (!results.ok()) return results.status();
-    groundwork = {.hazards = *std::move(results), .has_met_hazards = true};
+    preparation = {.hazards = *std::move(results), .has_met_hazards = true};
   }
   const bool has_setup = options.backup.recipe && options.backup.recipe->Has("setup");
-  if (!has_setup && options.backup.load.empty()) return groundwork;
-  results = InChildProcess([&](const BeginStep& begin) { return TryLoad(options, groundwork.hazards, begin); });
-  if (!results.ok()) return results.status();
-  groundwork.image = (*results)[0];
-  groundwork.why_no_image = (*results)[1];
-  groundwork.load_ms = std::stoull((*results)[2]);
-  groundwork.sample_objects.emplace(results->begin() + 3, results->end());
-  if (!groundwork.image.empty() && !options.keeps_data) RemoveAllBeside(groundwork.image);
-  return groundwork;
+  if (has_setup || !options.backup.load.empty()) {
+    results = InChildProcess([&](const BeginStep& begin) { return TryLoad(options, preparation.hazards, begin); });
+    if (!results.ok()) return results.status();
+    preparation.image = (*results)[0];
+    preparation.why_no_image = (*results)[1];
+    preparation.load_ms = std::stoull((*results)[2]);
+    preparation.sample_objects.emplace(results->begin() + 3, results->end());
+    if (!preparation.image.empty() && !options.keeps_data) RemoveAllBeside(preparation.image);
+  }
+  const bool is_pair = options.backup.covers != covers_missing && !options.backup.recipe;
+  if (has_faults && is_pair && ProcedureOf(options.backup, description).can_be_reset) {
+    if (absl::Status found = FindWrittenFolders(options, &preparation); !found.ok()) return found;
+  }
+  return preparation;
 }
 
 }  // namespace holdfast::driver

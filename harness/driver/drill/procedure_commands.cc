@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -18,9 +20,16 @@ constexpr uint32_t kSaveMsLeast = 60'000;
 constexpr uint32_t kRestoreMsLeast = 120'000;
 constexpr uint64_t kLoadTimes = 10;
 
+std::set<std::string> NamesInFolder(const std::string& folder) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) names.insert(entry.path().filename());
+  return names;
+}
+
 }  // namespace
 
-ProcedureCommands::ProcedureCommands(LiveSystem* system, BackupCommands commands, std::string disk,
+ProcedureCommands::ProcedureCommands(LiveSystem* system, BackupCommands commands, std::vector<std::string> disk,
                                      std::vector<std::string> choices)
     : system_(system),
       commands_(std::move(commands)),
@@ -78,7 +87,7 @@ ProcedureCommands::Task ProcedureCommands::Expire(uint32_t keep) const {
 }
 
 ProcedureCommands::Task ProcedureCommands::OfPair(UserBackup::Job job, uint32_t number) const {
-  Task task = system_->user_backup()->TaskOf(job, absl::StrCat(disk_, "/snapshot-", number), DeadlineOf(job));
+  Task task = system_->user_backup()->TaskOf(job, absl::StrCat(disk_.front(), "/snapshot-", number), DeadlineOf(job));
   task.disk = disk_;
   return task;
 }
@@ -100,7 +109,7 @@ ProcedureCommands::Task ProcedureCommands::OfRecipe(UserBackup::Job job, const s
   }
   task.environment.insert(task.environment.end(),
                           {"HOLDFAST_RECIPE=" + recipe_, "HOLDFAST_STATE=" + state_,
-                           "HOLDFAST_REPOSITORY=" + (options.repository().empty() ? disk_ : options.repository())});
+                           "HOLDFAST_REPOSITORY=" + (options.repository().empty() ? disk_.front() : options.repository())});
   return task;
 }
 
@@ -109,10 +118,14 @@ uint32_t ProcedureCommands::DeadlineOf(UserBackup::Job job) const {
                                kLoadTimes * load_ms_);
 }
 
-absl::StatusOr<CommandRun> ProcedureCommands::Run(Task task, UserBackup::Company company) {
+absl::StatusOr<CommandRun> ProcedureCommands::Run(Task task, UserBackup::Hooks hooks) {
   UserBackup* const user = system_->user_backup();
-  if (absl::Status begun = user->Begin(std::move(task), std::move(company)); !begun.ok()) return begun;
+  const std::set<std::string> names = NamesInFolder(system_->guard().directory());
+  if (absl::Status begun = user->Begin(std::move(task), std::move(hooks)); !begun.ok()) return begun;
   const UserBackup::Ending ending = user->Wait();
+  for (const std::string& name : NamesInFolder(system_->guard().directory())) {
+    if (!names.contains(name) && !name.ends_with("command") && !name.starts_with("node-")) own_names_.insert(name);
+  }
   return ResultOf(*user, ending);
 }
 
@@ -120,10 +133,12 @@ absl::StatusOr<CommandRun> ProcedureCommands::ResultOf(const UserBackup& user, c
   const UserBackup::Details& details = user.details();
   if (!details.health.ok()) return details.health;
   if (!system_->channel().health().ok()) return system_->channel().health();
+  std::optional<Strike> strike;
+  if (details.strike) strike = {.program = details.strike->program, .path = details.strike->file, .number = details.strike->number};
   return CommandRun{.succeeded = ending.ok(),
                     .ending = ending.value_or(std::string(ending.status().message())),
                     .complaint = details.complaint,
-                    .struck = details.struck,
+                    .strike = strike,
                     .lines = details.lines,
                     .took_ms = details.took_ms};
 }

@@ -6,6 +6,7 @@
 #define HARNESS_DRIVER_DRILL_PROCEDURE_COMMANDS_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,8 @@ class ProcedureCommands {
  public:
   using Task = UserBackup::Task;
 
-  // `disk` is the folder of the RepositoryDisk. `choices` are those of the plan, as "NAME=value".
-  ProcedureCommands(LiveSystem* system, BackupCommands commands, std::string disk, std::vector<std::string> choices);
+  // `disk` has the folders of the RepositoryDisk. `choices` are those of the plan, as "NAME=value".
+  ProcedureCommands(LiveSystem* system, BackupCommands commands, std::vector<std::string> disk, std::vector<std::string> choices);
 
   // Runs --load. InvalidArgument: it has failed.
   absl::Status Load();
@@ -38,9 +39,11 @@ class ProcedureCommands {
   Task Expire(uint32_t keep) const;
 
   // Runs a command to its end.
-  absl::StatusOr<CommandRun> Run(Task task, UserBackup::Company company);
+  absl::StatusOr<CommandRun> Run(Task task, UserBackup::Hooks hooks);
   // Returns what is known of a command that has ended.
   absl::StatusOr<CommandRun> ResultOf(const UserBackup& user, const UserBackup::Ending& ending) const;
+  // Returns the entries of the work directory that belong to the procedure: its state, and what its commands have made.
+  const std::set<std::string>& own_names() const { return own_names_; }
 
  private:
   Task OfRecipe(UserBackup::Job job, const std::string& executable,
@@ -50,11 +53,12 @@ class ProcedureCommands {
 
   LiveSystem* const system_;
   const BackupCommands commands_;
-  const std::string disk_;
+  const std::vector<std::string> disk_;
   const std::vector<std::string> choices_;
   const std::string recipe_;  // the folder of its copy
   const std::string state_;
   uint64_t load_ms_ = 0;
+  std::set<std::string> own_names_ = {"state"};
 };
 
 }  // namespace holdfast::driver

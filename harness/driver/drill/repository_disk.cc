@@ -8,13 +8,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/driver/drill/folder_copy.h"
 #include "harness/driver/host/programs.h"
+#include "harness/driver/sandbox/answered_calls.h"
 #include "harness/driver/sandbox/call_listener.h"
 #include "harness/history/utf8.h"
-#include "harness/process/disk/whole_sync.h"
+#include "harness/plan/drill_calls.h"
+#include "harness/process/disk/path_shape.h"
 #include "harness/process/errno_status.h"
 
 namespace holdfast::driver {
@@ -26,10 +31,15 @@ std::string FolderOfPlace(const std::string& directory, size_t place) {
   return absl::StrCat(directory, "/place-", place);
 }
 
+std::string WorkingDirectory() {
+  std::error_code error;
+  return std::filesystem::current_path(error);
+}
+
 }  // namespace
 
 RepositoryDisk::RepositoryDisk(std::string directory, process::disk::Model model, std::vector<std::string> places)
-    : directory_(std::move(directory)), model_(model), places_(std::move(places)) {}
+    : directory_(std::move(directory)), model_(model), places_(std::move(places)), here_(WorkingDirectory()) {}
 
 absl::StatusOr<std::unique_ptr<RepositoryDisk>> RepositoryDisk::Open(LiveSystem* system,
                                                                      std::optional<process::disk::Model> model,
@@ -44,6 +54,7 @@ absl::StatusOr<std::unique_ptr<RepositoryDisk>> RepositoryDisk::Open(LiveSystem*
     self->why_plain_ = "the repository lies on a plain disk";
     return self;
   }
+  if (absl::Status copied = self->CopyPlaces(system->guard().directory() + "/places"); !copied.ok()) return copied;
   // This process makes the folders of backups. If a trap held it there, nobody would release it.
   auto disk = process::MountedDisk::Mount(directory, {.disk_binary = ProgramBeside("holdfast-disk"),
                                                       .model = *model,
@@ -65,13 +76,37 @@ absl::StatusOr<std::unique_ptr<RepositoryDisk>> RepositoryDisk::Open(LiveSystem*
 }
 
 RepositoryDisk::~RepositoryDisk() {
-  if (disk_ != nullptr) {
-    for (const std::string& place : places_) umount2(place.c_str(), MNT_DETACH);
-  }
+  if (disk_ != nullptr) HidePlaces();
   if (!relay_.joinable()) return;
   shutdown(listeners_[1], SHUT_RDWR);
   relay_.join();
   for (const int end : listeners_) close(end);
+}
+
+std::vector<std::string> RepositoryDisk::Folders() const {
+  std::vector<std::string> folders = places_;
+  folders.insert(folders.begin(), directory_);
+  return folders;
+}
+
+absl::Status RepositoryDisk::CopyPlaces(const std::string& store) {
+  for (size_t i = 0; i < places_.size(); ++i) {
+    const std::filesystem::path place = places_[i];
+    std::error_code error;
+    std::filesystem::create_directories(place, error);
+    const auto copy = FolderCopy::Take(place, absl::StrCat(store, "/", i), [&](const std::filesystem::path& path) {
+      return IsOfHoldfast(place / path);
+    });
+    if (!copy.ok()) return copy.status();
+    const std::string folder = FolderOfPlace(directory_, i);
+    if (absl::Status put = copy->PutBack(folder, folder); !put.ok()) return put;
+    for (const std::string& path : copy->Paths()) unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
+  }
+  return absl::OkStatus();
+}
+
+void RepositoryDisk::HidePlaces() const {
+  for (const std::string& place : places_) umount2(place.c_str(), MNT_DETACH);
 }
 
 absl::Status RepositoryDisk::ShowPlaces() const {
@@ -80,7 +115,7 @@ absl::Status RepositoryDisk::ShowPlaces() const {
       return process::ErrnoStatus(places_[i]);
     }
   }
-  return absl::OkStatus();
+  return places_.empty() || chdir(here_.c_str()) == 0 ? absl::OkStatus() : process::ErrnoStatus(here_);
 }
 
 void RepositoryDisk::RelaySyncs() const {
@@ -90,9 +125,9 @@ void RepositoryDisk::RelaySyncs() const {
     for (size_t i = files.size() - 1; i > 0; --i) {
       seccomp_notif call{};
       if ((files[i].revents & POLLIN) != 0 && ioctl(files[i].fd, SECCOMP_IOCTL_NOTIF_RECV, &call) == 0) {
-        process::SyncWholeDisk(directory_.c_str());
         seccomp_notif_resp answer{};
         answer.id = call.id;
+        answer.error = -AnswerWholeSync(call, Folders());
         ioctl(files[i].fd, SECCOMP_IOCTL_NOTIF_SEND, &answer);
       } else if ((files[i].revents & POLLHUP) != 0) {
         close(files[i].fd);
@@ -121,14 +156,22 @@ absl::StatusOr<std::vector<plan::Drill::Call>> RepositoryDisk::TakeCalls() const
     call.set_shape(kind.shape);
     call.set_is_short(kind.is_short);
     call.set_nth(count);
+    if (plan::CanStrikeAt(plan::Drill::KILL, call)) unwritten_.erase(kind.shape);
+    if (unwritten_.contains(kind.shape)) calls.pop_back();
   }
   return calls;
 }
 
 absl::Status RepositoryDisk::LosePower(uint64_t salt) const {
-  for (const std::string& place : places_) umount2(place.c_str(), MNT_DETACH);
+  HidePlaces();
   const absl::Status lost = disk_->LosePower(salt);
   return lost.ok() ? ShowPlaces() : lost;
+}
+
+absl::Status RepositoryDisk::NotePaths() const {
+  HidePlaces();
+  const absl::Status mounted = disk_->NotePaths();
+  return mounted.ok() ? ShowPlaces() : mounted;
 }
 
 }  // namespace holdfast::driver

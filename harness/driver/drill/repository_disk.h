@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -26,8 +27,8 @@ namespace holdfast::driver {
 
 class RepositoryDisk {
  public:
-  // Each of the `places`, folders of the sandbox, shows a folder of the disk. Without a model the folder is a
-  // plain one. REQUIRES: no server has run yet.
+  // Each of the `places`, folders of the sandbox, shows a folder of the disk that begins with a copy of its files. Without
+  // a model the folder is a plain one. REQUIRES: no server has run yet.
   static absl::StatusOr<std::unique_ptr<RepositoryDisk>> Open(LiveSystem* system,
                                                               std::optional<process::disk::Model> model,
                                                               std::vector<std::string> places);
@@ -37,6 +38,10 @@ class RepositoryDisk {
 
   // Every user can write to this folder.
   const std::string& directory() const { return directory_; }
+  // Returns a path of the folder by which its files can be read without the disk's noticing.
+  std::string real_path() const { return disk_ != nullptr ? disk_->real_path() : directory_; }
+  // Returns the folder, and then the places.
+  std::vector<std::string> Folders() const;
   const char* model_name() const { return model_ == process::disk::Model::kXfs ? "XFS" : "ext4"; }
   // Returns null if the folder is a plain one, for the reason that why_plain() gives.
   const process::MountedDisk* disk() const { return disk_.get(); }
@@ -44,17 +49,23 @@ class RepositoryDisk {
 
   // Returns the operations since the last call, as DrillSite::Period has them.
   absl::StatusOr<std::vector<plan::Drill::Call>> TakeCalls() const;
-  // REQUIRES: there is a disk, and no process uses it.
+  // These two are those of the disk. REQUIRES: there is one, and no process uses it.
   absl::Status LosePower(uint64_t salt) const;
+  absl::Status NotePaths() const;
 
  private:
   RepositoryDisk(std::string directory, process::disk::Model model, std::vector<std::string> places);
+  absl::Status CopyPlaces(const std::string& store);
   absl::Status ShowPlaces() const;
+  void HidePlaces() const;
   void RelaySyncs() const;
 
   const std::string directory_;
   const process::disk::Model model_;
   const std::vector<std::string> places_;
+  const std::string here_;  // the working directory, which may lie in a place
+  // The shapes of the copied files that no command has written since, such as the scripts. No fault waits for those.
+  mutable std::set<std::string> unwritten_;
   std::unique_ptr<process::MountedDisk> disk_;
   std::string why_plain_;
   std::array<int, 2> listeners_ = {-1, -1};  // a socket: servers send theirs to the second end

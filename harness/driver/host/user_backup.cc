@@ -135,10 +135,10 @@ UserBackup::Task UserBackup::TaskOf(Job job, const std::string& folder, uint32_t
 
 std::optional<UserBackup::Ending> UserBackup::Poll(int wait_ms) {
   for (AnswerWatch(wait_ms), AnswerRequests(); !IsOver(); AnswerWatch(kCommandPollMs), AnswerRequests()) {
-    if (company_.on_poll) company_.on_poll();
+    if (hooks_.on_poll) hooks_.on_poll();
     if (stopped_.empty()) {
-      if (task_.job == Job::kSave) AskForCheckpoint();
-      if (company_.on_idle) company_.on_idle();
+      if (task_.job == Job::kSave && hooks_.asks_for_checkpoints) AskForCheckpoint();
+      if (hooks_.on_idle) hooks_.on_idle();
       return std::nullopt;
     }
     system_->channel().Run(0);
@@ -170,9 +170,9 @@ absl::Status UserBackup::Restore(const std::string& folder, uint32_t deadline_ms
 
 // --- The command
 
-absl::Status UserBackup::Begin(Task task, Company company) {
+absl::Status UserBackup::Begin(Task task, Hooks hooks) {
   task_ = std::move(task);
-  company_ = std::move(company);
+  hooks_ = std::move(hooks);
   if (absl::Status made = MakeFolders(); !made.ok()) return made;
   Request question;
   question.set_deadline_ms(1'000);
@@ -187,7 +187,7 @@ absl::Status UserBackup::Begin(Task task, Company company) {
                                      .output_file = PathOf("output"),
                                      .network = network == nullptr ? -1 : network->NamespaceOf(end),
                                      .is_apart = commands_.is_sandboxed(),
-                                     .watch = company_.watch,
+                                     .watch = hooks_.watch,
                                      .disk = task_.disk,
                                      .answer_file = task_.folder.empty() ? PathOf("answer") : "",
                                      .mark = Mark()});
@@ -276,7 +276,7 @@ UserBackup::Ending UserBackup::End() {
   const CommandOutput printed(PathOf("output"), PathOf("answer"), &secrets_);
   const std::string output = shorten(printed.End());
   details_ = {.complaint = shorten(printed.Complaint()),
-              .struck = command_->struck(),
+              .strike = command_->strike(),
               .lines = printed.answer(),
               .took_ms = command_->ElapsedMs(),
               .counts = command_->counts(),
@@ -289,7 +289,7 @@ UserBackup::Ending UserBackup::End() {
   std::string text = absl::StrCat(task_.title, " ", is_good ? "succeeded" : failure, " and printed",
                                   output.empty() ? " nothing" : ": ", output);
   if (is_good) return text;
-  if (commands_.is_sandboxed() && details_.struck.empty()) {
+  if (commands_.is_sandboxed() && !details_.strike) {
     for (const absl::string_view line : absl::StrSplit(printed.End(), " | ")) {
       // The files in Holdfast's own directory are under no overlay.
       if (!absl::StrContains(line, system_->guard().directory()))
@@ -300,10 +300,12 @@ UserBackup::Ending UserBackup::End() {
 }
 
 void UserBackup::AnswerWatch(int wait_ms) {
-  const UserCommand::Wish wish = command_->Await(wait_ms);
-  if (wish == UserCommand::Wish::kCrash) return command_->Release(Crash());
-  if (wish == UserCommand::Wish::kNone) return;
-  if (company_.on_hold && stopped_.empty()) company_.on_hold();
+  using enum UserCommand::Request;
+  const UserCommand::Request request = command_->Await(wait_ms);
+  if (request == kNone) return;
+  if (request == kStrike && hooks_.watch->fault == CommandFault::kCrash) return command_->Release(Crash());
+  if (request == kStrike && hooks_.on_pause) hooks_.on_pause();
+  if (request == kHold && hooks_.on_hold && stopped_.empty()) hooks_.on_hold();
   command_->Release(true);
 }
 
@@ -327,20 +329,20 @@ absl::Status UserBackup::MakeImage() {
   std::string folder;
   std::getline(std::ifstream(PathOf("image.folder")), folder);
   absl::Status status = WriteImage(&system_->nodes(), folder, PathOf("image.copy"));
-  if (status.ok() && stopped_.empty() && company_.after_image) company_.after_image();
+  if (status.ok() && stopped_.empty() && hooks_.after_image) hooks_.after_image();
   return status;
 }
 
 bool UserBackup::Crash() {
   if (!stopped_.empty()) return false;
-  if (company_.before_stop) company_.before_stop();
+  if (hooks_.before_stop) hooks_.before_stop();
   system_->nodes().Kill(node_);
   system_->nodes().Start(node_).IgnoreError();  // The caller sees that the server is down.
   return true;
 }
 
 void UserBackup::StopServers() {
-  if (company_.before_stop) company_.before_stop();
+  if (hooks_.before_stop) hooks_.before_stop();
   for (uint32_t n = 1; n <= system_->nodes().size(); ++n) {
     if (!system_->nodes().IsUp(n)) continue;
     system_->nodes().Terminate(n, kCommandStopMs);

@@ -66,22 +66,24 @@ class UserBackup {
     std::string command;
     std::string folder = {};  // $HOLDFAST_BACKUP, which is made unless the task restores. A recipe has none.
     std::vector<std::string> environment = {};
-    std::string disk = {};  // as in CommandWatch
+    std::vector<std::string> disk = {};  // as in CommandWatch
     uint32_t deadline_ms = 0;
   };
   // These are the watch and the callbacks that accompany a command. Each may be empty.
-  struct Company {
+  struct Hooks {
     std::optional<CommandWatch::Options> watch = {};
     std::function<void()> on_hold = nullptr;      // The command stands still until it returns.
+    std::function<void()> on_pause = nullptr;     // The same for the fault CommandFault::kPause.
     std::function<void()> on_idle = nullptr;      // Called every few milliseconds while the servers run.
     std::function<void()> before_stop = nullptr;  // The servers are about to be stopped or killed.
     std::function<void()> after_image = nullptr;  // The command waits for the image that was just made.
     std::function<void()> on_poll = nullptr;      // Called every few milliseconds.
+    bool asks_for_checkpoints = true;             // during a backup
   };
   // The rest of what is known of the last command.
   struct Details {
     std::string complaint = {};
-    std::string struck = {};
+    std::optional<WatchStrike> strike = {};
     std::vector<std::string> lines = {};  // of a recipe's standard output
     uint64_t took_ms = 0;
     std::optional<OperationCounts> counts = {};
@@ -94,7 +96,7 @@ class UserBackup {
   // Returns the task of --save or --restore.
   Task TaskOf(Job job, const std::string& folder, uint32_t deadline_ms) const;
   // Starts a command. REQUIRES: !is_running().
-  absl::Status Begin(Task task, Company company);
+  absl::Status Begin(Task task, Hooks hooks);
   absl::Status BeginSave(const std::string& folder, uint32_t deadline_ms) {
     return Begin(TaskOf(Job::kSave, folder, deadline_ms), {});
   }
@@ -141,7 +143,7 @@ class UserBackup {
   const std::string name_;
   std::unique_ptr<UserCommand> command_;
   Task task_;
-  Company company_;
+  Hooks hooks_;
   uint32_t node_ = 1;  // the one that the command is pointed to
   Clock::time_point deadline_;
   Clock::time_point next_checkpoint_;

@@ -21,11 +21,18 @@ constexpr uint32_t kArchitecture = AUDIT_ARCH_AARCH64;
 #else
 constexpr uint32_t kArchitecture = AUDIT_ARCH_X86_64;
 #endif
-// The syncs come first. sendmsg is not among these, so that the listener can be passed on with it.
-constexpr std::array kWatchedCalls = {SYS_sync,   SYS_syncfs,          SYS_connect, SYS_sendto,
-                                      SYS_openat, SYS_write,           SYS_writev,  SYS_pwrite64,
-                                      SYS_splice, SYS_copy_file_range, SYS_sendfile};
+// The syncs come first.
+constexpr std::array kWatchedCalls = {
+    SYS_sync,    SYS_syncfs,   SYS_connect, SYS_sendto,   SYS_sendmsg,    SYS_openat, SYS_openat2,         SYS_write,
+    SYS_writev,  SYS_pwrite64, SYS_pwritev, SYS_pwritev2, SYS_getdents64, SYS_splice, SYS_copy_file_range, SYS_sendfile,
+#ifdef SYS_open
+    SYS_open,
+#endif
+};
 constexpr uint8_t kSyncCalls = 2;
+// The listener is passed on with sendmsg(), which must not wait for it. That call has this sixth argument, which it
+// does not use.
+constexpr uint32_t kUnwatchedMark = 0x686f6c64;
 
 // A message of one byte that carries an open file.
 struct FileMessage {
@@ -43,10 +50,12 @@ struct FileMessage {
 
 // Returns the listener for the first calls of the list, or -1.
 int InstallFilter(uint8_t count) {
-  std::array<sock_filter, kWatchedCalls.size() + 5> filter{};
+  std::array<sock_filter, kWatchedCalls.size() + 7> filter{};
   uint16_t size = 0;
   filter[size++] = BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch));
-  filter[size++] = BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kArchitecture, 0, static_cast<uint8_t>(count + 1));
+  filter[size++] = BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kArchitecture, 0, static_cast<uint8_t>(count + 3));
+  filter[size++] = BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args[5]));
+  filter[size++] = BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, kUnwatchedMark, static_cast<uint8_t>(count + 1), 0);
   filter[size++] = BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr));
   for (uint8_t i = 0; i < count; ++i) {
     filter[size++] = BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<uint32_t>(kWatchedCalls[i]),
@@ -85,8 +94,9 @@ void ExposeCalls(ExposedCalls calls, int socket) {
   rights->cmsg_level = SOL_SOCKET;
   rights->cmsg_type = SCM_RIGHTS;
   std::memcpy(CMSG_DATA(rights), &listener, sizeof listener);
-  sendmsg(socket, &message.header, MSG_NOSIGNAL);
-  close(listener);
+  syscall(SYS_sendmsg, socket, &message.header, MSG_NOSIGNAL, 0, 0, kUnwatchedMark);
+  // The mark must not stay in its register, where later calls would find it.
+  syscall(SYS_close, listener, 0, 0, 0, 0, 0);
 }
 
 int ReceiveListener(int socket) {

@@ -1,6 +1,6 @@
 // holdfast-command: runs one command of a user, apart from all other processes and under a watch (command_watch.h).
 //
-// Usage: holdfast-command NETWORK APART WATCHED PACE FAULT ORDINAL DATA_PREFIX DISK PROGRAM [ARGUMENT...]. NETWORK is
+// Usage: holdfast-command NETWORK APART WATCHED OPTIONS PROGRAM [ARGUMENT...]. NETWORK is
 // the path of a network namespace to run in, or "-". With APART = 1 the command gets a namespace for processes, in
 // which it sees and signals only its own. Standard input is the line to Holdfast. The exit status is that of the
 // command, as a shell reports it.
@@ -17,7 +17,6 @@
 #include <array>
 #include <csignal>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <string>
 #include <string_view>
@@ -29,11 +28,11 @@
 namespace holdfast::driver {
 namespace {
 
-enum Argument { kNetwork = 1, kApart, kWatched, kPace, kFault, kOrdinal, kDataPrefix, kDisk, kProgram };
+enum Argument { kNetwork = 1, kApart, kWatched, kOptions, kProgram };
 
 // Tells Holdfast, so that it does not blame the command.
 [[noreturn]] void GiveUp(const char* what) {
-  const std::string text = std::string("broken ") + what + ": " + std::strerror(errno);
+  const std::string text = std::string("broken") + '\0' + what + ": " + std::strerror(errno);
   send(STDIN_FILENO, text.data(), text.size(), MSG_NOSIGNAL);
   _exit(125);
 }
@@ -65,19 +64,13 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
 }
 
 void WatchUntilEnd(pid_t init, int listener, char** argv) {
-  const auto number = [argv](Argument argument) { return std::strtoull(argv[argument], nullptr, 10); };
-  CommandWatch watch(listener, STDIN_FILENO,
-                     {.pace = static_cast<uint32_t>(number(kPace)),
-                      .fault = static_cast<CommandFault>(number(kFault)),
-                      .ordinal = number(kOrdinal),
-                      .data_prefix = argv[kDataPrefix],
-                      .disk = argv[kDisk]});
+  CommandWatch watch(listener, STDIN_FILENO, CommandWatch::Options::FromText(argv[kOptions]));
   std::array<pollfd, 2> files = {pollfd{static_cast<int>(syscall(SYS_pidfd_open, init, 0)), POLLIN, 0},
                                  pollfd{listener, POLLIN, 0}};
   while (files[0].revents == 0 && (files[1].revents & POLLHUP) == 0) {
     if (poll(files.data(), files.size(), -1) > 0 && (files[1].revents & POLLIN) != 0) watch.Handle();
   }
-  if (argv[kWatched][0] == '1') watch.TellCounts();
+  if (argv[kWatched][0] == '1') watch.SendCounts();
 }
 
 int RunUserCommand(char** argv) {

@@ -4,18 +4,17 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
-#include <csignal>
 #include <filesystem>
-#include <fstream>
-#include <system_error>
+#include <iomanip>
+#include <sstream>
 #include <utility>
 
+#include "harness/driver/sandbox/answered_calls.h"
 #include "harness/driver/sandbox/call_listener.h"
-#include "harness/process/disk/whole_sync.h"
 
 namespace holdfast::driver {
 namespace {
@@ -23,167 +22,216 @@ namespace {
 constexpr uint64_t kPageBytes = 4096;
 // After so many holds the distance between two grows by the pace, which bounds the time of a command with many steps.
 constexpr uint64_t kHoldsPerStride = 32;
+constexpr uint32_t kNumberedConnections = 3;
+// A program that passes less through pipes, such as `date`, gives a name or a message, and no data of the backup.
+constexpr uint64_t kPipedBytesMin = 64 << 10;
 
-std::string ProcPath(pid_t thread, const std::string& name) { return "/proc/" + std::to_string(thread) + "/" + name; }
-
-// Returns the number after the label in a file of /proc, or 0.
-int64_t ProcNumber(const std::string& path, const std::string& label, std::ios::fmtflags base = std::ios::dec) {
-  std::ifstream file(path);
-  file.setf(base, std::ios::basefield);
-  std::string word;
-  while (file >> word && word != label) {
-  }
-  int64_t number = 0;
-  file >> number;
-  return number;
-}
-
-std::string ProgramOf(pid_t thread) {
-  std::string name;
-  std::getline(std::ifstream(ProcPath(ProcNumber(ProcPath(thread, "status"), "Tgid:"), "comm")), name);
-  return name;
-}
-
-// Returns whether the socket was a stream, which is now broken in both directions.
-bool BreakConnection(int process, int socket) {
-  const int copy = static_cast<int>(syscall(SYS_pidfd_getfd, process, socket, 0));
+// Returns whether the socket is a stream, and breaks it in both directions if that is wanted.
+bool IsStream(const CallingThread& thread, int socket, bool breaks_it) {
+  const int copy = thread.Borrow(socket);
+  if (copy < 0) return false;
   int type = 0;
   socklen_t size = sizeof type;
-  const bool is_broken =
-      getsockopt(copy, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_STREAM && shutdown(copy, SHUT_RDWR) == 0;
+  const bool is_stream = getsockopt(copy, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_STREAM &&
+                         (!breaks_it || shutdown(copy, SHUT_RDWR) == 0);
   close(copy);
-  return is_broken;
+  return is_stream;
 }
 
 }  // namespace
+
+std::string CommandWatch::Options::Text() const {
+  std::ostringstream text;
+  text << pace << ' ' << static_cast<int>(fault) << ' ' << ordinal << ' ' << static_cast<int>(listing);
+  for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix}) text << ' ' << std::quoted(word);
+  for (const std::string& folder : disk) text << ' ' << std::quoted(folder);
+  return text.str();
+}
+
+CommandWatch::Options CommandWatch::Options::FromText(const std::string& text) {
+  Options options;
+  int fault = 0;
+  int listing = 0;
+  std::istringstream words(text);
+  words >> options.pace >> fault >> options.ordinal >> listing >> std::quoted(options.kind.program) >>
+      std::quoted(options.kind.operation) >> std::quoted(options.kind.shape) >> std::quoted(options.data_prefix);
+  options.fault = static_cast<CommandFault>(fault);
+  options.listing = static_cast<Listing>(listing);
+  for (std::string folder; words >> std::quoted(folder);) options.disk.push_back(folder);
+  return options;
+}
 
 CommandWatch::CommandWatch(int listener, int line, Options options)
     : listener_(listener), line_(line), options_(std::move(options)) {
   fstat(STDOUT_FILENO, &messages_[0]);
   fstat(STDERR_FILENO, &messages_[1]);
+  struct stat disk {};
+  struct stat above {};
+  // Where the machine allows no such disk, its folder is a plain one.
+  if (!options_.disk.empty() && stat(options_.disk.front().c_str(), &disk) == 0 &&
+      stat((options_.disk.front() + "/..").c_str(), &above) == 0 && above.st_dev != disk.st_dev) {
+    disk_ = disk.st_dev;
+  }
 }
 
 void CommandWatch::Handle() {
   seccomp_notif call{};
   // This fails if the caller has been interrupted or killed since.
   if (ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) return;
-  seccomp_notif_resp answer{};
-  answer.id = call.id;
+  // Without a result, the kernel carries the call out.
+  const auto respond = [&](std::optional<int64_t> result) {
+    seccomp_notif_resp answer{};
+    answer.id = call.id;
+    answer.flags = result ? 0 : SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+    answer.val = std::max<int64_t>(result.value_or(0), 0);
+    answer.error = static_cast<int32_t>(std::min<int64_t>(result.value_or(0), 0));
+    return ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &answer) == 0;
+  };
   if (IsWholeSync(call.data.nr)) {
-    // The machine's own disks may take long to sync, and no verdict depends on them.
-    process::SyncWholeDisk(options_.disk.c_str());
-  } else if (answer.error = -OnCall(call); answer.error == 0) {
-    answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+    respond(-AnswerWholeSync(call, options_.disk));
+  } else if (call.data.nr != SYS_getdents64) {
+    const int error = OnCall(call);
+    respond(error != 0 ? std::optional(-error) : std::nullopt);
+  } else if (options_.listing == Listing::kAsStored ||
+             !AnswerListing(call, options_.listing == Listing::kDescending, respond)) {
+    respond(std::nullopt);
   }
-  ioctl(listener_, SECCOMP_IOCTL_NOTIF_SEND, &answer);
 }
 
 int CommandWatch::OnCall(const seccomp_notif& call) {
-  const auto thread = static_cast<pid_t>(call.pid);
+  const CallingThread thread(static_cast<pid_t>(call.pid));
   const auto& argument = call.data.args;
   const auto file = [&argument](int position) { return static_cast<int>(argument[position]); };
   switch (call.data.nr) {
     case SYS_connect:
-      OnStep(thread, -1, /*is_connection=*/true);
+      if (const std::optional<struct stat> socket = thread.Info(file(0))) connections_[socket->st_ino] = "";
+      OnStep(thread, -1, /*is_connection=*/true, /*is_due=*/false);
       return 0;
+#ifdef SYS_open
+    case SYS_open:
+      OnOpen(thread, AT_FDCWD, argument[0]);
+      return 0;
+#endif
     case SYS_openat:
-      if (IsDataFile(thread, file(0), argument[1])) OnStep(thread, -1, /*is_connection=*/false);
+    case SYS_openat2:
+      OnOpen(thread, file(0), argument[1]);
       return 0;
     case SYS_sendto:
     case SYS_write:
-      return OnOutput(thread, file(0), argument[2], -1);
+      return OnOutput(thread, {file(0), argument[2]});
     case SYS_pwrite64:
-      return OnOutput(thread, file(0), argument[2], static_cast<int64_t>(argument[3]));
+      return OnOutput(thread, {file(0), argument[2], static_cast<int64_t>(argument[3])});
+    case SYS_pwritev:
+    case SYS_pwritev2:
+      return OnOutput(thread, {file(0), kPageBytes, static_cast<int64_t>(argument[3])});
     case SYS_splice:
     case SYS_copy_file_range:
-      return OnOutput(thread, file(2), kPageBytes, -1);
+      return OnOutput(thread, {file(2), kPageBytes});
     default:
-      return OnOutput(thread, file(0), kPageBytes, -1);
+      return OnOutput(thread, {file(0), kPageBytes});
   }
 }
 
-int CommandWatch::OnOutput(pid_t thread, int file, uint64_t bytes, int64_t offset) {
-  const std::string link = ProcPath(thread, "fd/" + std::to_string(file));
-  struct stat info {};
-  if (stat(link.c_str(), &info) != 0) return 0;
-  if (S_ISSOCK(info.st_mode)) OnStep(thread, file, /*is_connection=*/false);
+void CommandWatch::OnOpen(const CallingThread& thread, int folder, uint64_t path_address) {
+  const std::string path = thread.PathAt(folder, path_address);
+  if (path.empty() || !path.starts_with(options_.data_prefix)) return;
+  OnStep(thread, -1, /*is_connection=*/false, Count({thread.Program(), "open-data", "*"}));
+}
+
+int CommandWatch::OnOutput(const CallingThread& thread, Output output) {
+  const std::optional<struct stat> info = thread.Info(output.file);
+  if (!info) return 0;
+  if (S_ISSOCK(info->st_mode)) OnRequest(thread, output.file, info->st_ino);
+  if (S_ISFIFO(info->st_mode)) {
+    const std::string program = thread.Program();
+    piped_bytes_[program] += output.bytes;
+    if (Count({program, "pipe", "*"})) has_struck_ = Strike(thread, -1);
+  }
   const auto is_it = [&info](const struct stat& other) {
-    return info.st_dev == other.st_dev && info.st_ino == other.st_ino;
+    return info->st_dev == other.st_dev && info->st_ino == other.st_ino;
   };
-  if (!S_ISREG(info.st_mode) || is_it(messages_[0]) || is_it(messages_[1])) return 0;
-  const Operation operation = bytes < kPageBytes ? kShortWrite : kLongWrite;
-  ++counts_[operation];
-  if (options_.fault != CommandFault::kFullDisk && options_.fault != CommandFault::kLastWrite) return 0;
-  const Operation wanted = options_.fault == CommandFault::kFullDisk ? kLongWrite : kShortWrite;
-  if (!has_struck_ && (operation != wanted || counts_[operation] < options_.ordinal)) return 0;
-  const std::string state = ProcPath(thread, "fdinfo/" + std::to_string(file));
-  if (offset < 0) offset = ProcNumber(state, "pos:");
-  if ((ProcNumber(state, "flags:", std::ios::oct) & O_APPEND) != 0) offset = info.st_size;
-  if (offset + static_cast<int64_t>(bytes) <= info.st_size) return 0;
-  if (!std::exchange(has_struck_, true)) {
-    std::error_code error;
-    Tell("struck the disk was full when " + ProgramOf(thread) + " wrote to " +
-         std::filesystem::read_symlink(link, error).filename().string() + " at byte " + std::to_string(offset));
-  }
-  return ENOSPC;
+  return S_ISREG(info->st_mode) && !is_it(messages_[0]) && !is_it(messages_[1]) ? OnWrite(thread, output, *info) : 0;
 }
 
-void CommandWatch::OnStep(pid_t thread, int socket, bool is_connection) {
+void CommandWatch::OnRequest(const CallingThread& thread, int socket, ino_t inode) {
+  auto connection = connections_.find(inode);
+  if (connection != connections_.end() && connection->second.empty() && !IsStream(thread, socket, /*breaks_it=*/false)) {
+    connections_.erase(std::exchange(connection, connections_.end()));
+  }
+  bool is_due = false;
+  if (connection != connections_.end()) {
+    const std::string program = thread.Program();
+    if (connection->second.empty()) {
+      const uint32_t number = ++connections_of_program_[program];
+      connection->second = number <= kNumberedConnections ? std::to_string(number) : "later";
+    }
+    is_due = Count({program, "request", connection->second});
+  }
+  OnStep(thread, socket, /*is_connection=*/false, is_due);
+}
+
+int CommandWatch::OnWrite(const CallingThread& thread, Output output, const struct stat& info) {
+  const Operation operation = output.bytes < kPageBytes ? kShortWrite : kLongWrite;
+  ++counts_[operation];
+  const bool fills_disk = options_.fault == CommandFault::kFullDisk || options_.fault == CommandFault::kLastWrite;
+  if (info.st_dev == disk_ && !fills_disk) return 0;
+  const int64_t offset = thread.Position(output.file, info, output.offset);
+  if (offset + static_cast<int64_t>(output.bytes) <= info.st_size) return 0;
+  bool is_due = info.st_dev != disk_ && Count({thread.Program(), "append-elsewhere", "*"});
+  if (!fills_disk) {
+    if (is_due) has_struck_ = Strike(thread, -1);
+    return 0;
+  }
+  const Operation wanted = options_.fault == CommandFault::kFullDisk ? kLongWrite : kShortWrite;
+  if (options_.kind.operation.empty()) is_due = operation == wanted && counts_[operation] >= options_.ordinal;
+  if (is_due && !std::exchange(has_struck_, true)) {
+    Send({"struck", thread.Program(), std::filesystem::path(thread.PathOf(output.file)).filename(),
+          std::to_string(offset)});
+  }
+  return has_struck_ ? ENOSPC : 0;
+}
+
+void CommandWatch::OnStep(const CallingThread& thread, int socket, bool is_connection, bool is_due) {
   const uint64_t step = ++counts_[kStep];
-  if (!has_struck_ && step >= options_.ordinal) has_struck_ = Strike(thread, socket);
+  if (options_.kind.operation.empty()) is_due = !has_struck_ && step >= options_.ordinal;
+  if (is_due) has_struck_ = Strike(thread, socket);
   if (options_.pace == 0 || (step < next_hold_ && !is_connection)) return;
   next_hold_ = step + options_.pace * (1 + holds_++ / kHoldsPerStride);
   AskAndWait("hold");
 }
 
-bool CommandWatch::IsDataFile(pid_t thread, int folder, uint64_t path_address) const {
-  std::string path(kPageBytes, '\0');
-  // A read stops where the caller's memory ends only if a part ends there.
-  const size_t first = kPageBytes - path_address % kPageBytes;
-  const iovec ours{.iov_base = path.data(), .iov_len = path.size() - 1};
-  const std::array<iovec, 2> theirs = {iovec{reinterpret_cast<void*>(path_address), first},
-                                       iovec{reinterpret_cast<void*>(path_address + first), kPageBytes - first}};
-  if (process_vm_readv(thread, &ours, 1, theirs.data(), theirs.size(), 0) <= 0) return false;
-  path.resize(path.find('\0'));
-  if (!path.starts_with('/')) {
-    std::error_code error;
-    const std::string base = ProcPath(thread, folder == AT_FDCWD ? "cwd" : "fd/" + std::to_string(folder));
-    path = std::filesystem::read_symlink(base, error) / path;
-  }
-  return path.starts_with(options_.data_prefix);
+bool CommandWatch::Count(const SystemCallKind& kind) {
+  return ++kinds_[kind] >= options_.ordinal && kind == options_.kind && !has_struck_;
 }
 
-bool CommandWatch::Strike(pid_t thread, int socket) const {
+bool CommandWatch::Strike(const CallingThread& thread, int socket) const {
   const CommandFault fault = options_.fault;
-  if (fault != CommandFault::kCrash && fault != CommandFault::kCut && fault != CommandFault::kKill) return false;
-  const std::string program = ProgramOf(thread);
-  const std::string when = " at step " + std::to_string(counts_[kStep]) + " of the command";
-  if (fault == CommandFault::kCrash) {
-    if (!AskAndWait("crash")) return false;
-    Tell("struck the server crashed while " + program + " ran," + when);
-    return true;
-  }
-  // The process waits in its call, so that its id has not passed to another one.
-  const int process = static_cast<int>(syscall(SYS_pidfd_open, ProcNumber(ProcPath(thread, "status"), "Tgid:"), 0));
-  const bool is_cut = fault == CommandFault::kCut;
-  const bool has_struck =
-      is_cut ? BreakConnection(process, socket) : syscall(SYS_pidfd_send_signal, process, SIGKILL, nullptr, 0) == 0;
-  close(process);
-  if (has_struck)
-    Tell("struck " + (is_cut ? "the connection of " + program + " broke" : program + " was killed") + when);
+  if (fault == CommandFault::kNone || fault == CommandFault::kFullDisk || fault == CommandFault::kLastWrite) return false;
+  const std::string program = thread.Program();
+  const bool has_struck = fault == CommandFault::kCut    ? IsStream(thread, socket, /*breaks_it=*/true)
+                          : fault == CommandFault::kKill ? thread.Kill()
+                                                         : AskAndWait("strike");
+  if (has_struck) Send({"struck", program, "", std::to_string(counts_[kStep])});
   return has_struck;
 }
 
-void CommandWatch::TellCounts() const {
-  Tell("counted " + std::to_string(counts_[kStep]) + " " + std::to_string(counts_[kLongWrite]) + " " +
-       std::to_string(counts_[kShortWrite]));
+void CommandWatch::SendCounts() const {
+  for (const auto& [kind, count] : kinds_) {
+    if (kind.operation == "pipe" && piped_bytes_.at(kind.program) < kPipedBytesMin) continue;
+    Send({"kind", kind.program, kind.operation, kind.shape, std::to_string(count)});
+  }
+  Send({"counted", std::to_string(counts_[kStep]), std::to_string(counts_[kLongWrite]),
+        std::to_string(counts_[kShortWrite])});
 }
 
-// Each text is a packet of its own.
-void CommandWatch::Tell(const std::string& text) const { send(line_, text.data(), text.size(), MSG_NOSIGNAL); }
+void CommandWatch::Send(std::initializer_list<std::string> words) const {
+  std::string packet;
+  for (const std::string& word : words) packet += word + '\0';
+  send(line_, packet.data(), packet.size(), MSG_NOSIGNAL);
+}
 
-bool CommandWatch::AskAndWait(const std::string& text) const {
-  Tell(text);
+bool CommandWatch::AskAndWait(const std::string& word) const {
+  Send({word});
   char answer = 0;
   return recv(line_, &answer, 1, 0) == 1 && answer == '1';
 }

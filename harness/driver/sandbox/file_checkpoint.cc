@@ -26,12 +26,6 @@ bool IsCopied(fs::file_type type) {
   return type == fs::file_type::regular || type == fs::file_type::directory || type == fs::file_type::symlink;
 }
 
-bool IsMountPoint(const fs::path& path) {
-  struct statx info {};
-  return statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC, 0, &info) == 0 &&
-         (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
-}
-
 std::vector<fs::path> NamesIn(const fs::path& folder) {
   std::vector<fs::path> names;
   std::error_code error;
@@ -71,6 +65,12 @@ absl::Status CopyEntry(const fs::path& from, const fs::path& to) {
 }
 
 }  // namespace
+
+bool IsMountPoint(const fs::path& path) {
+  struct statx info {};
+  return statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC, 0, &info) == 0 &&
+         (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
 
 absl::StatusOr<FileCheckpoint> FileCheckpoint::Take(const EnteredView& view, const std::string& store) {
   FileCheckpoint checkpoint(view, store);
@@ -143,14 +143,15 @@ absl::Status FileCheckpoint::PutBack(const fs::path& path, const EnteredView::La
   return status;
 }
 
-std::string FileCheckpoint::FirstChange() const {
+std::vector<fs::path> FileCheckpoint::Changes() const {
+  std::vector<fs::path> paths;
   for (const auto& [path, entry] : Changed()) {
     // A temporary file changes its folder.
     const bool is_same_folder =
         TypeAt(path) == fs::file_type::directory && TypeAt(SourceOf(path, *entry.layer)) == fs::file_type::directory;
-    if (!is_same_folder && entry.layer->folder != "/run") return path;
+    if (!is_same_folder && entry.layer->folder != "/run") paths.push_back(path);
   }
-  return "";
+  return paths;
 }
 
 }  // namespace holdfast::driver

@@ -14,11 +14,14 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "harness/driver/sandbox/file_view.h"
 
 namespace holdfast::driver {
+
+bool IsMountPoint(const std::filesystem::path& path);
 
 class FileCheckpoint {
  public:
@@ -27,8 +30,9 @@ class FileCheckpoint {
 
   // May be called again and again.
   absl::Status RollBack() const;
-  // Returns the path of a file or folder outside /run that has changed since, or an empty text if there is none.
-  std::string FirstChange() const;
+  // Returns the paths of the files and folders outside /run that were made, changed or removed since. A folder comes
+  // before its content.
+  std::vector<std::filesystem::path> Changes() const;
 
  private:
   // An entry of an upper layer.

@@ -23,14 +23,6 @@ constexpr size_t kListedEntriesMax = 100'000;
 constexpr size_t kFileNamesShown = 8;
 constexpr ptrdiff_t kDigitsOfADate = 4;
 
-// The disks in the work directory of another run may hang on purpose.
-bool IsOfHoldfast(const fs::path& folder) {
-  std::error_code error;
-  const std::string name = folder.filename();
-  return (name.starts_with("holdfast-") && fs::exists(folder / "driver.log", error)) ||
-         fs::exists(folder / "campaign.json", error) || fs::exists(folder / "verdict.json", error);
-}
-
 std::string WithoutDates(std::string name) {
   if (std::ranges::count_if(name, absl::ascii_isdigit) >= kDigitsOfADate) {
     static const RE2 kNumber("[0-9]+", RE2::Latin1);
@@ -53,6 +45,14 @@ std::string WrittenAndRemoved(const std::set<std::string>& written, const std::s
 }
 
 }  // namespace
+
+// The disks in the work directory of another run may hang on purpose.
+bool IsOfHoldfast(const fs::path& folder) {
+  std::error_code error;
+  const std::string name = folder.filename();
+  return (name.starts_with("holdfast-") && fs::exists(folder / "driver.log", error)) ||
+         fs::exists(folder / "campaign.json", error) || fs::exists(folder / "verdict.json", error);
+}
 
 FolderListing ListFolder(const std::string& folder) {
   FolderListing listing;

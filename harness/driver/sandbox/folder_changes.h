@@ -6,10 +6,14 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <string>
 
 namespace holdfast::driver {
+
+// Returns whether it is the folder of a run, a campaign or a finding.
+bool IsOfHoldfast(const std::filesystem::path& folder);
 
 // All in a folder and below it that is no folder, by relative paths. Holdfast's own work directories, campaigns and
 // findings are left out.

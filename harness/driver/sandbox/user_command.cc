@@ -7,9 +7,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -25,6 +25,8 @@ namespace holdfast::driver {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr size_t kPacketWordsMax = 5;
 
 constexpr char kStandIn[] = R"SH(#!/bin/bash
 name=${0##*/} user=root script=()
@@ -162,7 +164,8 @@ absl::Status WriteStandIns(const std::string& folder) {
 }
 
 absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& options) {
-  const CommandWatch::Options watch = options.watch.value_or(CommandWatch::Options());
+  CommandWatch::Options watch = options.watch.value_or(CommandWatch::Options());
+  watch.disk = options.disk;
   process::NodeProcess::Options launch;
   launch.binary = ProgramBeside("holdfast-command");
   if (launch.binary.empty()) return absl::NotFoundError("the program holdfast-command is not beside this one");
@@ -171,11 +174,7 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
   launch.arguments = {options.network < 0 ? "-" : absl::StrCat("/proc/", getpid(), "/fd/", options.network),
                       options.is_apart ? "1" : "0",
                       options.watch ? "1" : "0",
-                      absl::StrCat(watch.pace),
-                      absl::StrCat(static_cast<int>(watch.fault)),
-                      absl::StrCat(watch.ordinal),
-                      watch.data_prefix,
-                      options.disk,
+                      watch.Text(),
                       *env};
   for (const std::string& variable : options.environment) {
     if (variable.find('=') + 1 == variable.size()) {
@@ -205,7 +204,7 @@ UserCommand::UserCommand(std::unique_ptr<process::NodeProcess> process, int line
 
 UserCommand::~UserCommand() { close(line_); }
 
-UserCommand::Wish UserCommand::Await(int timeout_ms) {
+UserCommand::Request UserCommand::Await(int timeout_ms) {
   pollfd line{.fd = line_, .events = POLLIN, .revents = 0};
   while (!end_ && poll(&line, 1, timeout_ms) > 0) {
     std::string packet(1024, '\0');
@@ -216,20 +215,28 @@ UserCommand::Wish UserCommand::Await(int timeout_ms) {
       break;
     }
     packet.resize(static_cast<size_t>(size));
-    if (const Wish wish = Take(packet); wish != Wish::kNone) return wish;
+    if (const Request request = Take(packet); request != Request::kNone) return request;
   }
-  return Wish::kNone;
+  return Request::kNone;
 }
 
-UserCommand::Wish UserCommand::Take(const std::string& packet) {
-  const std::string rest = packet.substr(packet.find(' ') + 1);
-  if (packet.starts_with("struck ")) struck_ = history::ReadableText(rest);
-  if (packet.starts_with("broken ")) health_ = absl::UnavailableError("a command can't be started: " + rest);
-  if (packet.starts_with("counted ")) {
-    OperationCounts& counts = counts_.emplace();
-    std::istringstream(rest) >> counts.steps >> counts.long_writes >> counts.short_writes;
+UserCommand::Request UserCommand::Take(const std::string& packet) {
+  std::vector<std::string> words = absl::StrSplit(packet, '\0');
+  words.resize(kPacketWordsMax);
+  const auto number = [&words](size_t position) { return std::strtoull(words[position].c_str(), nullptr, 10); };
+  const std::string& what = words[0];
+  if (what == "struck") strike_ = {history::ReadableText(words[1]), history::ReadableText(words[2]), number(3)};
+  if (what == "broken") health_ = absl::UnavailableError("a command can't be started: " + words[1]);
+  // A plan is text, and so can't name other programs.
+  if (what == "kind" && history::ReadableText(words[1]) == words[1]) {
+    plan::Drill::Call& kind = kinds_.emplace_back();
+    kind.set_program(words[1]);
+    kind.set_operation(words[2]);
+    kind.set_shape(words[3]);
+    kind.set_nth(number(4));
   }
-  return packet == "hold" ? Wish::kHold : packet == "crash" ? Wish::kCrash : Wish::kNone;
+  if (what == "counted") counts_ = {number(1), number(2), number(3), std::move(kinds_)};
+  return what == "hold" ? Request::kHold : what == "strike" ? Request::kStrike : Request::kNone;
 }
 
 void UserCommand::Release(bool is_done) const { send(line_, is_done ? "1" : "0", 1, MSG_NOSIGNAL); }

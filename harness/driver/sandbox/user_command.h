@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "harness/driver/sandbox/command_watch.h"
+#include "harness/plan/plan.pb.h"
 #include "harness/process/node_process.h"
 
 namespace holdfast::driver {
@@ -34,6 +35,14 @@ struct OperationCounts {
   uint64_t steps = 0;
   uint64_t long_writes = 0;
   uint64_t short_writes = 0;
+  std::vector<plan::Drill::Call> kinds = {};  // each with its count as `nth`
+};
+
+// Where the fault of a watch has struck.
+struct WatchStrike {
+  std::string program;
+  std::string file;     // the name of the one that could not grow
+  uint64_t number = 0;  // the byte of that file, or else the step of the command
 };
 
 class UserCommand {
@@ -45,7 +54,7 @@ class UserCommand {
     int network = -1;       // as in NodeProcess
     bool is_apart = false;  // It sees no other processes. REQUIRES: this process is in a sandbox.
     std::optional<CommandWatch::Options> watch = {};
-    std::string disk = {};         // as in CommandWatch, also without a watch
+    std::vector<std::string> disk = {};  // as in CommandWatch, also without a watch
     std::string answer_file = {};  // Not empty: the standard output goes there, and not to `output_file`.
     std::string mark = {};         // "NAME=value": a variable that the command has, and its watch has not
   };
@@ -54,30 +63,31 @@ class UserCommand {
   UserCommand(const UserCommand&) = delete;
   UserCommand& operator=(const UserCommand&) = delete;
 
-  // After kHold or kCrash the command stands still until Release.
-  enum class Wish : uint8_t { kNone, kHold, kCrash };
-  // Waits at most so long for a wish of the watch, or for the end.
-  Wish Await(int timeout_ms);
+  // After kHold or kStrike the command stands still until Release.
+  enum class Request : uint8_t { kNone, kHold, kStrike };
+  // Waits at most so long for a request of the watch, or for the end.
+  Request Await(int timeout_ms);
   void Release(bool is_done) const;
 
   // How it ended, if it has. Await has then seen all that the watch said.
   const std::optional<process::NodeProcess::End>& end() const { return end_; }
   // Not ok: the command could not be started, which is not its fault.
   const absl::Status& health() const { return health_; }
-  const std::string& struck() const { return struck_; }
+  const std::optional<WatchStrike>& strike() const { return strike_; }
   const std::optional<OperationCounts>& counts() const { return counts_; }  // nullopt: nothing was watched
   uint64_t ElapsedMs() const;
 
  private:
   UserCommand(std::unique_ptr<process::NodeProcess> process, int line);
-  Wish Take(const std::string& packet);
+  Request Take(const std::string& packet);
 
   const std::unique_ptr<process::NodeProcess> process_;
   const int line_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::optional<process::NodeProcess::End> end_;
   absl::Status health_;
-  std::string struck_;
+  std::optional<WatchStrike> strike_;
+  std::vector<plan::Drill::Call> kinds_;
   std::optional<OperationCounts> counts_;
 };
 

@@ -1,5 +1,9 @@
-// The plans of a campaign that tests a user's backup commands. They take the faults in turn, so that a short campaign
-// meets each of them before it repeats one.
+// The random plans of a campaign that tests a user's backup procedure. They come after the list of faults (fault_list.h),
+// and combine what that tries one at a time.
+//
+// A *scene* is a few steps that bring about one situation, such as an expiry that is killed. A campaign takes the
+// scenes that its procedure allows in turn, a few in each plan, and shuffles them anew for each round. Its first plan has
+// no faults.
 
 #ifndef HARNESS_PLAN_GENERATE_DRILL_PLANS_H_
 #define HARNESS_PLAN_GENERATE_DRILL_PLANS_H_
@@ -7,7 +11,6 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "harness/plan/capabilities.h"
 #include "harness/plan/plan.pb.h"
@@ -27,9 +30,6 @@ Plan EmptyDrillPlan(uint64_t seed, const Capabilities& system);
 
 // Returns the plan with this number of the campaign with this seed. REQUIRES: the system can kDrills.
 Plan GenerateDrillPlan(uint64_t seed, uint64_t number, DrillFaults faults, const Capabilities& system);
-
-// Returns smaller plans that may fail as this one did at the step, which counts from 1. The smallest come first.
-std::vector<Plan> SmallerDrillPlans(const Plan& plan, uint32_t step, const BackupProcedure& procedure);
 
 }  // namespace holdfast::plan
 

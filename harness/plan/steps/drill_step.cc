@@ -34,6 +34,8 @@ const char* DrillFaultText(Drill::Fault fault) {
       return "old backups expire";
     case Drill::POWER:
       return "the power goes";
+    case Drill::SERVER_DISK_FULL:
+      return "the disk of the new server fills up";
     default:
       return "";
   }
@@ -65,13 +67,21 @@ std::string DrillActionText(const Drill& drill) {
   }
 }
 
+const char* ListingText(Drill::Listing listing) {
+  if (listing == Drill::AS_STORED) return "";
+  return listing == Drill::ASCENDING ? ", with folders that list their names in ascending order"
+                                     : ", with folders that list their names in descending order";
+}
+
 // Returns what the procedure lacks for the step, or null.
 const char* LackOfProcedure(const Drill& drill, const BackupProcedure& procedure) {
   const Drill::Action action = drill.action();
-  if (!procedure.is_recipe) return action == Drill::BACKUP && drill.fault() != Drill::EXPIRY ? nullptr : "--recipe";
+  const bool expires = action == Drill::EXPIRE || drill.fault() == Drill::EXPIRY || drill.restore_fault() == Drill::EXPIRY;
+  const bool is_of_pair = action == Drill::BACKUP || (action == Drill::RESTORE && drill.target() == Drill::NAME);
+  if (!procedure.is_recipe && (!is_of_pair || expires)) return "--recipe";
   const bool archives = action == Drill::ARCHIVE || action == Drill::MARK_TIME || action == Drill::RESTORE_AND_GO_ON;
   if (archives && !procedure.archives) return "a recipe with an archive";
-  if ((action == Drill::EXPIRE || drill.fault() == Drill::EXPIRY) && !procedure.expires) return "a recipe with expire";
+  if (expires && !procedure.expires) return "a recipe with expire";
   const bool forks = action == Drill::KEEP_FILES || action == Drill::FAIL_OVER || action == Drill::RETURN_TO_FILES ||
                      action == Drill::RESTORE_AND_GO_ON;
   if (forks && !procedure.has_timelines) return "a system with timelines";
@@ -86,17 +96,18 @@ absl::Status CheckDrillFaults(const Drill& drill) {
   const auto is_one_of = [](Drill::Fault fault, std::initializer_list<Drill::Fault> faults) {
     return fault == Drill::NO_FAULT || std::ranges::find(faults, fault) != faults.end();
   };
-  if (!is_one_of(drill.restore_fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::IO_ERROR})) {
+  if (!is_one_of(drill.restore_fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::IO_ERROR, Drill::EXPIRY, Drill::SERVER_DISK_FULL})) {
     return faults::Refuse("restore_fault is ", Drill::Fault_Name(drill.restore_fault()),
-                          "; CUT, KILL, FULL_DISK or IO_ERROR is wanted");
+                          "; CUT, KILL, FULL_DISK, IO_ERROR, EXPIRY or SERVER_DISK_FULL is wanted");
   }
   const bool writes = drill.action() == Drill::ARCHIVE || drill.action() == Drill::EXPIRE;
-  const bool is_of_disk = is_one_of(drill.fault(), {Drill::KILL, Drill::FULL_DISK, Drill::LAST_WRITE, Drill::IO_ERROR,
-                                                    Drill::POWER, Drill::POWER_AFTER});
-  if (drill.fault() != Drill::NO_FAULT && drill.action() != Drill::BACKUP && !(writes && is_of_disk)) {
+  const bool is_of_writer = is_one_of(drill.fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::LAST_WRITE,
+                                                      Drill::IO_ERROR, Drill::POWER, Drill::POWER_AFTER});
+  const bool is_of_backup = drill.action() == Drill::BACKUP && drill.fault() != Drill::SERVER_DISK_FULL;
+  if (drill.fault() != Drill::NO_FAULT && !is_of_backup && !(writes && is_of_writer)) {
     return faults::Refuse(Drill::Fault_Name(drill.fault()), " can't strike ", Drill::Action_Name(drill.action()));
   }
-  if (drill.has_call() && (drill.call().nth() == 0 || !OperationOf(drill.call()))) {
+  if (drill.has_call() && (drill.call().nth() == 0 || (!OperationOf(drill.call()) && !IsSystemCall(drill.call())))) {
     return faults::Refuse("the call needs an operation such as rename, and an nth from 1");
   }
   return absl::OkStatus();
@@ -115,6 +126,7 @@ class DrillKind final : public StepKind {
     if (drill.at_permille() > 1000) return faults::Refuse("at_permille is ", drill.at_permille(), ", more than 1000");
     if (!Drill::Fault_IsValid(drill.fault())) return faults::Refuse("there is no fault ", drill.fault());
     if (!Drill::Action_IsValid(drill.action())) return faults::Refuse("there is no action ", drill.action());
+    if (!Drill::Listing_IsValid(drill.listing())) return faults::Refuse("there is no listing ", drill.listing());
     if (!Drill::Target_IsValid(drill.target())) return faults::Refuse("there is no target ", drill.target());
     if (const char* lack = LackOfProcedure(drill, plan->system.backup))
       return faults::Refuse("this drill needs ", lack);
@@ -128,7 +140,7 @@ class DrillKind final : public StepKind {
       return fault == Drill::NO_FAULT ? "" : absl::StrCat(" (", DrillFaultText(fault), " meanwhile)");
     };
     return absl::StrCat(drill.changes() > 0 ? absl::StrCat("send ", drill.changes(), " native commands, ") : "",
-                        DrillActionText(drill), during(drill.fault()),
+                        DrillActionText(drill), ListingText(drill.listing()), during(drill.fault()),
                         drill.action() == Drill::BACKUP ? ", and later restore on a new server" : "",
                         during(drill.restore_fault()));
   }

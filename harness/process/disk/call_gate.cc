@@ -26,11 +26,12 @@ CallGate::Passage CallGate::Pass(pid_t thread, const HeldCall& call, const Inode
   const auto may_begin = [&] { return only_reads || state_ != State::kFrozen; };
   if (!Wait(lock, thread, may_begin) || state_ == State::kDead) return Passage::kRefused;
   if (call.process != 0 && is_counting_) Count(call.kind);
-  if (call.process != 0 && trap_ && trap_->kind == call.kind && --trap_->remaining == 0) {
+  if (call.process != 0 && trap_ && Matches(trap_->kind, call.kind) && --trap_->remaining == 0) {
     trap_.reset();
     const auto hold = hold_ = std::make_shared<Hold>(Hold{call, inode, std::nullopt});
     const bool is_decided = Wait(lock, thread, [&] { return hold->fate && may_begin(); });
     if (!is_decided || hold->fate == CallFate::kDiskDead || state_ == State::kDead) return Passage::kRefused;
+    if (hold->fate == CallFate::kDropped) return Passage::kRefused;
     if (hold->fate == CallFate::kIoError) return Passage::kIoError;
   }
   return unreadable_.contains({inode, call.kind.operation}) ? Passage::kIoError : Passage::kGoOn;

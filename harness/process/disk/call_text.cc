@@ -32,6 +32,26 @@ std::ostream& operator<<(std::ostream& text, const HeldCall& call) {
   return text << call.kind << call.process << ' ' << call.offset << ' ';
 }
 
+std::ostream& operator<<(std::ostream& text, const PathsSeen& paths) {
+  for (const auto* names : {&paths.looked_up, &paths.listed}) {
+    text << names->size() << ' ';
+    for (const std::string& name : *names) WriteName(text, name);
+  }
+  return text;
+}
+
+std::istream& operator>>(std::istream& text, PathsSeen& paths) {
+  for (auto* names : {&paths.looked_up, &paths.listed}) {
+    size_t count = 0;
+    text >> count;
+    for (std::string name; count > 0 && text; --count) {
+      ReadName(text, &name);
+      names->insert(name);
+    }
+  }
+  return text;
+}
+
 std::istream& operator>>(std::istream& text, CallKind& kind) {
   ReadName(text, &kind.program);
   ReadName(text, &kind.shape);

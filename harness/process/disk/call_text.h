@@ -16,10 +16,12 @@ namespace holdfast::process {
 std::ostream& operator<<(std::ostream& text, const CallKind& kind);
 std::ostream& operator<<(std::ostream& text, const CallCount& count);
 std::ostream& operator<<(std::ostream& text, const HeldCall& call);
+std::ostream& operator<<(std::ostream& text, const PathsSeen& paths);
 
 std::istream& operator>>(std::istream& text, CallKind& kind);
 std::istream& operator>>(std::istream& text, CallCount& count);
 std::istream& operator>>(std::istream& text, HeldCall& call);
+std::istream& operator>>(std::istream& text, PathsSeen& paths);
 
 }  // namespace holdfast::process
 

@@ -1,6 +1,8 @@
 #include "harness/process/disk/callers.h"
 
 #include <fcntl.h>
+#include <sched.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <charconv>
@@ -13,9 +15,9 @@
 namespace holdfast::process::disk {
 namespace {
 
-// Returns the first page of the thread's status, or nothing.
-std::string StatusOf(pid_t thread) {
-  const int file = open(("/proc/" + std::to_string(thread) + "/status").c_str(), O_RDONLY | O_CLOEXEC);
+// Returns the first page of the thread's status or of another of its files, or nothing.
+std::string StatusOf(pid_t thread, const char* name = "/status") {
+  const int file = open(("/proc/" + std::to_string(thread) + name).c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return "";
   std::string status;
   if (ReadAt(file, 0, kBlockBytes, &status) != 0) status.clear();
@@ -48,6 +50,17 @@ Caller CallerOf(pid_t thread) {
   // The kernel turns every fatal signal into a SIGKILL for each thread.
   caller.is_killed = (NumberIn<uint64_t>(FieldOf(status, "\nSigPnd:\t"), 16) & (1U << (SIGKILL - 1))) != 0;
   return caller;
+}
+
+bool IsInClose(pid_t thread) {
+  // The request can arrive before its thread has gone to sleep.
+  constexpr int kLooksMax = 100'000;
+  std::string call = StatusOf(thread, "/syscall");
+  for (int look = 1; look < kLooksMax && call.starts_with("running"); ++look) {
+    sched_yield();
+    call = StatusOf(thread, "/syscall");
+  }
+  return call.starts_with(std::to_string(SYS_close) + " ");
 }
 
 }  // namespace holdfast::process::disk

@@ -19,6 +19,10 @@ struct Caller {
 
 Caller CallerOf(pid_t thread);
 
+// Returns whether the thread waits in close(). Files are also closed by exit(), exec() and dup2(), whose callers can't
+// see an error.
+bool IsInClose(pid_t thread);
+
 }  // namespace holdfast::process::disk
 
 #endif  // HARNESS_PROCESS_DISK_CALLERS_H_

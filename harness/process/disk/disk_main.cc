@@ -21,6 +21,8 @@
 //   release N         the held call meets the CallFate N; answers like trap
 //   heal 0            the trap and what it did end
 //   freeze 0          changes and syncs wait
+//   note-paths 0      no process uses the directory; what is looked up and listed is noted from now on
+//   take-paths 0      answers with 0 and those paths
 // The first line of output says whether the directory is mounted. What was removed but may come back lies in
 // DIRECTORY.removed, which vanishes at the end.
 
@@ -103,6 +105,7 @@ Outcome CarryOut(const std::string& line, Mirror* mirror, std::ostream& details)
   if (command == "trap") return SetTrap(text, number, mirror);
   if (command == "release") return mirror->Release(static_cast<CallFate>(number));
   if (command == "lose-power") return mirror->LosePower(number) ? Outcome(0) : std::nullopt;
+  if (command == "note-paths") return mirror->NotePaths() ? Outcome(0) : std::nullopt;
   if (command == "struck" && number < faults::kDiskEffectCount) {
     return mirror->armed().struck(static_cast<faults::DiskEffect>(number));
   }
@@ -117,6 +120,7 @@ Outcome CarryOut(const std::string& line, Mirror* mirror, std::ostream& details)
       {"count", [&] { mirror->gate().StartCounting(); }},
       {"take-counts", [&] { PrintCounts(mirror, details); }},
       {"held", [&] { PrintHeld(mirror, details); }},
+      {"take-paths", [&] { details << mirror->TakePaths(); }},
       {"heal", [&] { mirror->Heal(); }},
       {"freeze", [&] { mirror->gate().Freeze(); }},
   };

@@ -127,6 +127,10 @@ void Mirror::Heal() {
   const std::optional<uint64_t> filling = std::exchange(filling_, std::nullopt);
   if (filling) armed_.Disarm(*filling);
   gate_.Heal();
+  {
+    const std::lock_guard lock(mutex_);
+    failed_late_.clear();
+  }
   if (filling) DropCache();  // The bytes of a failed write stay there for a moment.
 }
 
@@ -199,6 +203,19 @@ bool Mirror::LosePower(uint64_t salt) {
   syncs_ = Syncs::kPass;
   has_held_sync_ = false;
   return Mount();
+}
+
+bool Mirror::NotePaths() {
+  Unmount();
+  gate_.Revive();
+  Heal();
+  paths_.emplace();
+  return Mount();
+}
+
+PathsSeen Mirror::TakePaths() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(paths_, std::nullopt).value_or(PathsSeen());
 }
 
 InodePtr Mirror::InodeOf(int file, uint64_t number) {

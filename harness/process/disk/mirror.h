@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <unordered_map>
@@ -50,6 +51,11 @@ class Mirror {
   void FailHeldSyncs();
   // Ends all use of the files, takes away what a loss of power would, and mounts again. False: it failed.
   bool LosePower(uint64_t salt);
+  // Mounts again, so that the kernel remembers no name, and notes from then on what is looked up and listed. False: it
+  // failed.
+  bool NotePaths();
+  // Returns what was noted, and ends the noting.
+  PathsSeen TakePaths();
 
   ArmedFaults& armed() { return armed_; }
   CallGate& gate() { return gate_; }
@@ -110,6 +116,8 @@ class Mirror {
   // The open files and directories, by address. The kernel releases none that are open when the disk is unmounted.
   std::unordered_map<uint64_t, std::shared_ptr<void>> handles_;
   Journal journal_;
+  std::optional<PathsSeen> paths_;
+  std::set<InodePtr> failed_late_;  // A close has failed, and no sync has reported that yet.
   Syncs syncs_ = Syncs::kPass;
   bool has_held_sync_ = false;
   std::condition_variable syncs_changed_;

@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "harness/process/disk/blocks.h"
+#include "harness/process/disk/callers.h"
 #include "harness/process/disk/mirror.h"
 #include "harness/process/disk/whole_sync.h"
 #include "sut/base/prng.h"
@@ -65,6 +66,7 @@ class Requests {
     InodePtr inode;
     int file;
     std::atomic<uint64_t> written_until = 0;
+    std::atomic<bool> is_dirty = false;  // It was written to since it was last synced or closed.
     // The fault that cut the last write short, or 0. Unless it is disarmed, the next write that needs room fails.
     std::atomic<uint64_t> fell_short = 0;
     uint64_t truncated = 0;  // as in the inode, when the file was last closed; the Mirror's mutex guards it
@@ -152,6 +154,7 @@ class Requests {
   static void Lookup(fuse_req_t request, fuse_ino_t parent, const char* name) {
     Mirror& mirror = Self(request);
     std::lock_guard lock(mirror.mutex_);
+    if (mirror.paths_) mirror.paths_->looked_up.insert(mirror.PathOf(*mirror.Find(parent), name));
     fuse_entry_param entry;
     const int error = Enter(mirror, mirror.Find(parent), name, &entry);
     if (error != 0 && error != ENOENT) return Answer(request, error);
@@ -303,7 +306,9 @@ class Requests {
     const InodePtr inode = Node(request, node);
     DIR* const entries = opendir(inode->path().c_str());
     if (entries == nullptr) return Answer(request, errno);
-    const std::lock_guard lock(Self(request).mutex_);
+    Mirror& mirror = Self(request);
+    const std::lock_guard lock(mirror.mutex_);
+    if (mirror.paths_) mirror.paths_->listed.insert(mirror.PathOf(*inode, nullptr));
     KeepHandle(request, std::make_shared<OpenDirectory>(inode, entries), info);
     fuse_reply_open(request, info);
   }
@@ -405,7 +410,8 @@ class Requests {
     if (std::string_view(name) == kWholeSyncAttribute) {
       if (IsStopped(request)) return;
       Self(request).SyncAll();
-      return Answer(request, ENODATA);
+      const std::lock_guard lock(Self(request).mutex_);
+      return Answer(request, std::exchange(Self(request).failed_late_, {}).empty() ? ENODATA : EIO);
     }
     const std::string path = Node(request, node)->path();
     AnswerXattr(request, size, [&](char* value) { return getxattr(path.c_str(), name, value, size); });
@@ -451,17 +457,36 @@ class Requests {
     fuse_reply_open(request, info);
   }
 
+  // Returns whether the gate lets the close fail. The file has lost its last block then.
+  static bool FailsLate(fuse_req_t request, fuse_ino_t node, OpenFile* open) {
+    Mirror& mirror = Self(request);
+    const pid_t thread = fuse_req_ctx(request)->pid;
+    struct stat found;
+    if (!mirror.gate_.is_counting() || !open->is_dirty || fstat(open->file, &found) != 0 || found.st_size == 0 ||
+        open->written_until != static_cast<uint64_t>(found.st_size) || !IsInClose(thread)) {
+      return false;
+    }
+    open->is_dirty = false;
+    if (mirror.Admit(thread, DiskOperation::kClose, {node}) != Passage::kIoError) return false;
+    SetSize(mirror, open->inode, (open->written_until - 1) / kBlockBytes * kBlockBytes);
+    fuse_lowlevel_notify_inval_inode(mirror.session_, node, -1, 0);  // The kernel asks for the size again.
+    const std::lock_guard lock(mirror.mutex_);
+    mirror.failed_late_.insert(open->inode);
+    return true;
+  }
+
   // The data of a file that was truncated are written back when it is closed for good. A program waits only for
   // this request, which comes with every close, and not for Release.
-  static void Close(fuse_req_t request, fuse_ino_t, fuse_file_info* info) {
+  static void Close(fuse_req_t request, fuse_ino_t node, fuse_file_info* info) {
     Mirror& mirror = Self(request);
     if (mirror.model_ == Model::kSimulator) return Answer(request, ENOSYS);  // The kernel stops asking.
     if (mirror.gate_.is_stopped()) return Answer(request, 0);  // A killed process closes its files, and must not wait.
     OpenFile& open = *HandleOf<OpenFile>(info);
+    if (FailsLate(request, node, &open)) return Answer(request, EIO);
     const std::lock_guard lock(mirror.mutex_);
     open.truncated = open.inode->truncated;
     if (open.truncated > open.inode->closed_after_truncated) mirror.journal_.WriteBack(*open.inode);
-    Answer(request, 0);
+    Answer(request, open.written_until > 0 && mirror.failed_late_.contains(open.inode) ? EIO : 0);
   }
 
   static void Release(fuse_req_t request, fuse_ino_t, fuse_file_info* info) {
@@ -555,6 +580,7 @@ class Requests {
     const int error = ChangeData(mirror, open.inode, open.file, {kind, begin, begin + bytes.size(), make});
     if (error != 0) return Answer(request, error);
     open.written_until = begin + bytes.size();
+    open.is_dirty = true;
     if ((info->flags & O_DSYNC) != 0 && !SyncFile(request, node, open)) return Answer(request, EIO);
     fuse_reply_write(request, static_cast<size_t>(written));
   }
@@ -585,7 +611,8 @@ class Requests {
     found < 0 ? fuse_reply_err(request, errno) : fuse_reply_lseek(request, found);
   }
 
-  static bool SyncFile(fuse_req_t request, fuse_ino_t node, const OpenFile& open) {
+  static bool SyncFile(fuse_req_t request, fuse_ino_t node, OpenFile& open) {
+    open.is_dirty = false;
     Mirror& mirror = Self(request);
     const pid_t thread = fuse_req_ctx(request)->pid;
     const Passage passage = mirror.Admit(thread, DiskOperation::kSync, {node});
@@ -594,7 +621,7 @@ class Requests {
     if (!fails && !mirror.MaySync(*open.inode)) return false;
     const std::lock_guard lock(mirror.mutex_);
     fails ? mirror.journal_.FailSync(*open.inode) : mirror.journal_.Sync(*open.inode);
-    return !fails;
+    return mirror.failed_late_.erase(open.inode) == 0 && !fails;
   }
 
   static void Sync(fuse_req_t request, fuse_ino_t node, int, fuse_file_info* info) {

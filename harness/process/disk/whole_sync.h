@@ -8,13 +8,18 @@
 
 #include <sys/xattr.h>
 
+#include <cerrno>
+
 namespace holdfast::process::disk {
 
 inline constexpr char kWholeSyncAttribute[] = "system.holdfast.sync";
 
 // Makes everything on the disk durable. It waits while the disk is frozen, and has no effect on a dead disk or on
-// another file system. Any other path on the disk serves as well as its mount point.
-inline void SyncWholeDisk(const char* mount_point) { getxattr(mount_point, kWholeSyncAttribute, nullptr, 0); }
+// another file system. Any other path on the disk serves as well as its mount point. Returns false if the disk reports
+// an error.
+inline bool SyncWholeDisk(const char* mount_point) {
+  return getxattr(mount_point, kWholeSyncAttribute, nullptr, 0) >= 0 || errno != EIO;
+}
 
 }  // namespace holdfast::process::disk
 

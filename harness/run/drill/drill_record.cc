@@ -7,53 +7,60 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "harness/run/drill/masked_result.h"
+#include "harness/run/drill/strike_text.h"
 #include "harness/run/violation_record.h"
 
 namespace holdfast::run {
-namespace {
 
-constexpr int kUnhurriedStepsMax = 8;
-
-}  // namespace
-
-DrillRecord::DrillRecord(const plan::Plan& plan, const RunnerOptions& options, DrillSite* site)
-    : plan_(plan),
-      options_(options),
-      site_(site),
-      judge_(site->Kinds(), site->UsersObjects(),
-             [this](const check::ObjectDifference& group) { return Contrast(group); }) {
-  *tally() = EmptyDrillTally(*site);
+void DrillRecord::Begin(const plan::Plan& plan, const RunnerOptions& options) {
+  plan_ = &plan;
+  options_ = &options;
+  result_.Clear();
+  if (!history_) {
+    Note(site_->Open());
+    history_.emplace(History{check::DrillJudge(site_->Kinds(), site_->UsersObjects(),
+                                               [this](const check::ObjectDifference& group) { return Contrast(group); })});
+  }
+  *tally() = EmptyDrillTally(*site_);
 }
 
+bool DrillRecord::Note(const absl::Status& status) {
+  status_.Update(status);
+  return status.ok();
+}
+
+// If the site can't show the members of a group, no verdict holds.
 std::vector<check::ObjectDifference> DrillRecord::Contrast(const check::ObjectDifference& group) {
   const absl::StatusOr<std::vector<check::ObjectDifference>> members = site_->Contrast(group);
-  contrast_status_.Update(members.status());
+  Note(members.status());
   return members.value_or(std::vector<check::ObjectDifference>());
 }
 
-absl::StatusOr<DrillRecord::Done> DrillRecord::Perform(uint32_t number, const plan::Step& step) {
+std::optional<DrillRecord::Done> DrillRecord::Perform(const plan::Step& step) {
+  if (has_stopped()) return std::nullopt;
   const plan::Drill& drill = step.drill();
-  absl::StatusOr<DrillSite::Period> outcome = site_->Perform(backups_ + 1, step);
-  if (!outcome.ok()) return outcome.status();
+  absl::StatusOr<DrillSite::Period> outcome = site_->Perform(backups() + 1, step);
+  if (!Note(outcome.status())) return std::nullopt;
   const bool is_backup = drill.action() == plan::Drill::BACKUP;
-  Done done{.period = judge_.periods() + 1,
-            .backup = is_backup ? ++backups_ : 0,
+  Done done{.period = history_->judge.periods() + 1,
+            .backup = is_backup ? ++history_->backups : 0,
             .transactions = outcome->seen.latest - outcome->seen.earliest,
             .outcome = *std::move(outcome),
             .lines = {}};
   const CommandRun& command = done.outcome.command;
-  const bool is_struck = !command.struck.empty();
+  const bool is_struck = command.strike.has_value();
+  const std::string struck = command.strike ? StrikeText(*command.strike) : "";
   if (is_backup) {
     done.lines.push_back(absl::StrCat("backup ", done.backup, ": ", done.transactions,
-                                      " transactions committed meanwhile", is_struck ? ", and " : "", command.struck));
+                                      " transactions committed meanwhile", is_struck ? ", and " : "", struck));
     CountBackup(command, is_struck);
   } else if (is_struck) {
-    done.lines.push_back(command.struck);
+    done.lines.push_back(struck);
   }
   done.lines.push_back(command.ending);
   if (done.outcome.beside) done.lines.push_back("meanwhile " + done.outcome.beside->ending);
   if (done.outcome.beside && drill.fault() == plan::Drill::TWICE) {
-    ++backups_;
+    ++history_->backups;
     CountBackup(*done.outcome.beside, /*is_disturbed=*/true);
   }
   for (const std::string& change : done.outcome.changes) Log("native command: " + change);
@@ -61,24 +68,26 @@ absl::StatusOr<DrillRecord::Done> DrillRecord::Perform(uint32_t number, const pl
 
   if (is_struck) CountStruck(SituationOfFault(drill));
   if (is_struck && !command.succeeded) CountReported(SituationOfFault(drill));
-  if (!is_struck && drill.has_call()) NoteIdle(number, "its fault did not strike");
-  if (&step == &plan_.steps(static_cast<int>(number) - 1)) KeepCalls(number, done.outcome.calls);
+  if (!is_struck && (drill.has_call() || drill.is_calm()) && drill.fault() != plan::Drill::NO_FAULT) NoteIdle("its fault did not strike");
+  KeepCalls(step, done.outcome.calls);
   check::BackupSeen& seen = done.outcome.seen;
   seen.backup = done.backup;
   counters()->set_transactions(counters()->transactions() + seen.transactions.size());
   counters()->set_own_commands(counters()->own_commands() + done.outcome.changes.size());
   counters()->set_crashes(counters()->crashes() + (seen.has_crashed ? 1 : 0));
   counters()->set_power_losses(counters()->power_losses() + (is_struck && IsPowerLoss(drill) ? 1 : 0));
-  if (std::optional<check::Violation> lost = judge_.OnPeriod(std::exchange(seen, {}))) {
+  if (std::optional<check::Violation> lost = history_->judge.OnPeriod(std::exchange(seen, {}))) {
     lost->evidence.insert(lost->evidence.end(), done.lines.begin(), done.lines.end());
-    Report(*std::move(lost), number);
+    Report(*std::move(lost));
   }
+  if (has_stopped()) return std::nullopt;
   return done;
 }
 
 void DrillRecord::CountBackup(const CommandRun& command, bool is_disturbed) {
   Counters* const counts = counters();
   counts->set_snapshots_asked(counts->snapshots_asked() + 1);
+  history_->has_backup |= command.succeeded;
   if (command.succeeded) {
     counts->set_snapshots_complete(counts->snapshots_complete() + 1);
     return CountTime(command.took_ms, tally()->mutable_saves());
@@ -91,13 +100,13 @@ void DrillRecord::CountBackup(const CommandRun& command, bool is_disturbed) {
                                      : command.ending];
 }
 
-// They are of use only to an enumeration, which begins with a plan without faults.
-void DrillRecord::KeepCalls(uint32_t step, const std::vector<plan::Drill::Call>& calls) {
-  const auto has_fault = [](const plan::Step& other) { return other.drill().fault() != plan::Drill::NO_FAULT; };
-  if (std::ranges::any_of(plan_.steps(), has_fault)) return;
+// They are of use only to the list of faults, whose steps are calm or restore.
+void DrillRecord::KeepCalls(const plan::Step& step, const std::vector<plan::Drill::Call>& calls) {
+  const plan::Drill& drill = step.drill();
+  if (!drill.is_calm() && drill.action() != plan::Drill::RESTORE) return;
   for (const plan::Drill::Call& call : calls) {
     DrillTally::Calls* const kept = tally()->add_calls();
-    kept->set_step(step);
+    kept->set_step(this->step());
     kept->set_program(call.program());
     kept->set_operation(call.operation());
     kept->set_shape(call.shape());
@@ -108,10 +117,6 @@ void DrillRecord::KeepCalls(uint32_t step, const std::vector<plan::Drill::Call>&
 
 bool DrillRecord::IsUnpromised(const plan::Drill& drill) const {
   return IsPowerLoss(drill) && !site_->Procedure().is_durable;
-}
-
-bool DrillRecord::IsLate(uint64_t begun_ms, uint64_t allowed_ms) const {
-  return plan_.steps_size() > kUnhurriedStepsMax && site_->ElapsedMs() > begun_ms + allowed_ms;
 }
 
 void DrillRecord::CountStruck(Situation situation) {
@@ -129,36 +134,44 @@ void DrillRecord::CountRestore(Situation situation, bool is_right) {
   is_right ? row->set_held(row->held() + 1) : row->set_failed(row->failed() + 1);
 }
 
-void DrillRecord::Log(const std::string& line) { absl::StrAppend(&timeline_, line, "\n"); }
+void DrillRecord::CountComparison() {
+  history_->has_restore = true;
+  counters()->set_restores_chaos(counters()->restores_chaos() + 1);
+}
+
+void DrillRecord::Log(const std::string& line) { absl::StrAppend(&history_->timeline, line, "\n"); }
 
 void DrillRecord::Remark(const std::string& sentence) { (*tally()->mutable_remarks())[sentence] = 1; }
 
-void DrillRecord::NoteIdle(uint32_t step, const std::string& reason) {
+void DrillRecord::NoteIdle(const std::string& reason) {
   IdleStep* const idle = result_.add_idle_steps();
-  idle->set_step(step);
+  idle->set_step(step());
   idle->set_reason(reason);
 }
 
-void DrillRecord::Report(check::Violation violation, uint32_t step) {
-  violation.facts.emplace_back("step", step);
+void DrillRecord::Report(check::Violation violation) {
+  if (has_stopped()) return;
+  violation.facts.emplace_back("step", step());
   Log("violation: " + violation.summary);
   *result_.add_violations() = ToRecord(violation);
 }
 
-Result DrillRecord::Conclude(absl::Status status) {
-  status.Update(contrast_status_);
+Result DrillRecord::Conclude() {
   counters()->set_plans(1);
   for (const std::string& remark : site_->Remarks()) Remark(remark);
-  if (const std::set<std::string> written = judge_.WrittenByCommand(); !written.empty()) {
+  if (const std::set<std::string> written = history_->judge.WrittenByCommand(); !written.empty()) {
     Remark(absl::StrCat("what ", site_->Procedure().is_recipe ? "the recipe" : "--save", " itself writes to ",
                         SomeOf(written), " was not compared"));
   }
-  if (options_.keep_timeline) result_.set_timeline(timeline_ + site_->Logs());
-  result_.set_verdict(HasFailed() ? Result::FAIL : counters()->restores_chaos() == 0 ? Result::VACUOUS : Result::PASS);
-  if (!status.ok()) {
+  for (int fault = plan::Drill::Fault_MIN; fault <= plan::Drill::Fault_MAX; ++fault) {
+    if (site_->WhyNot(static_cast<plan::Drill::Fault>(fault)).empty()) tally()->add_possible_faults(fault);
+  }
+  if (options_->keep_timeline) result_.set_timeline(history_->timeline + site_->Logs());
+  result_.set_verdict(!result_.violations().empty() ? Result::FAIL : history_->has_restore ? Result::PASS : Result::VACUOUS);
+  if (!status_.ok()) {
     result_.set_verdict(Result::BROKEN);
-    result_.set_harness_error(std::string(status.message()));
-    result_.set_is_past_limit(absl::IsResourceExhausted(status));
+    result_.set_harness_error(std::string(status_.message()));
+    result_.set_is_past_limit(absl::IsResourceExhausted(status_));
   }
   return MaskedResult(std::move(result_), site_->KnownSecrets());
 }

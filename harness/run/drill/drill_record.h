@@ -1,9 +1,11 @@
-// All that one plan of drills has seen and found, which becomes its result. One thread.
+// All that a plan of drills has seen and found, which becomes its result. One plan can follow another on the same site.
+// One thread.
 
 #ifndef HARNESS_RUN_DRILL_DRILL_RECORD_H_
 #define HARNESS_RUN_DRILL_DRILL_RECORD_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,13 +20,34 @@ namespace holdfast::run {
 
 class DrillRecord {
  public:
-  // The arguments outlive the object.
-  DrillRecord(const plan::Plan& plan, const RunnerOptions& options, DrillSite* site);
+  // What is known of the original, and outlives a plan.
+  struct History {
+    check::DrillJudge judge;
+    uint32_t backups = 0;
+    bool has_backup = false;  // One has succeeded.
+    bool has_restore = false;
+    std::string timeline = {};
+  };
+  // The site outlives the object.
+  explicit DrillRecord(DrillSite* site) : site_(site) {}
+  DrillRecord(const DrillRecord&) = delete;
+  DrillRecord& operator=(const DrillRecord&) = delete;
 
-  const plan::Plan& plan() const { return plan_; }
-  const RunnerOptions& options() const { return options_; }
+  // Begins the result of a plan. The first call opens the site. The arguments are used until Conclude.
+  void Begin(const plan::Plan& plan, const RunnerOptions& options);
+  const History& history() const { return *history_; }
+  void ReturnTo(const History& history) { history_.emplace(history); }
+  Result Conclude();
+
+  // Keeps the first error of Holdfast's own side. Returns whether the status is ok.
+  bool Note(const absl::Status& status);
+  // Returns whether there was such an error or a finding.
+  bool has_stopped() const { return !status_.ok() || !result_.violations().empty(); }
+
+  const plan::Plan& plan() const { return *plan_; }
+  const RunnerOptions& options() const { return *options_; }
   DrillSite& site() { return *site_; }
-  const check::DrillJudge& judge() const { return judge_; }
+  const check::DrillJudge& judge() const { return history_->judge; }
   DrillTally* tally() { return result_.mutable_drill(); }
   Counters* counters() { return result_.mutable_counters(); }
 
@@ -36,43 +59,38 @@ class DrillRecord {
     DrillSite::Period outcome;
     std::vector<std::string> lines;  // say what happened, for the evidence of a finding
   };
-  // Lets the site perform the step, counts what happened, and reports what the original has lost. `number` is that of
-  // the plan's step on whose behalf it is done, from 1.
-  absl::StatusOr<Done> Perform(uint32_t number, const plan::Step& step);
-  uint32_t backups() const { return backups_; }  // also those that failed
+  // Lets the site perform the step, counts what happened, and reports what the original has lost. Returns nullopt if the
+  // run has stopped.
+  std::optional<Done> Perform(const plan::Step& step);
+  uint32_t backups() const { return history_->backups; }  // also those that failed
+  // Keeps the operations of a command that no fault has struck.
+  void KeepCalls(const plan::Step& step, const std::vector<plan::Drill::Call>& calls);
 
   // Returns whether the step cuts the power although nothing is promised for that case.
   bool IsUnpromised(const plan::Drill& drill) const;
-  // Returns whether the plan may leave work out, now that its phase has lasted since `begun_ms`. A short plan, such as
-  // a minimised one, is always run in full.
-  bool IsLate(uint64_t begun_ms, uint64_t allowed_ms) const;
 
   void CountStruck(Situation situation);
   void CountReported(Situation situation);
   void CountRestore(Situation situation, bool is_right);
+  void CountComparison();
 
   void Log(const std::string& line);
   void Remark(const std::string& sentence);
-  void NoteIdle(uint32_t step, const std::string& reason);
-  void Report(check::Violation violation, uint32_t step);
-  bool HasFailed() const { return !result_.violations().empty(); }
-
-  // The object is of no use afterwards.
-  Result Conclude(absl::Status status);
+  // These are about the step that is being run.
+  void NoteIdle(const std::string& reason);
+  void Report(check::Violation violation);
 
  private:
   std::vector<check::ObjectDifference> Contrast(const check::ObjectDifference& group);
   void CountBackup(const CommandRun& command, bool is_disturbed);
-  void KeepCalls(uint32_t step, const std::vector<plan::Drill::Call>& calls);
+  uint32_t step() const { return static_cast<uint32_t>(result_.counters().steps()); }
 
-  const plan::Plan& plan_;
-  const RunnerOptions& options_;
   DrillSite* const site_;
-  absl::Status contrast_status_;  // Not ok: the site could not show the members of a group, so no verdict holds.
-  check::DrillJudge judge_;
+  const plan::Plan* plan_ = nullptr;
+  const RunnerOptions* options_ = nullptr;
+  std::optional<History> history_;
+  absl::Status status_;
   Result result_;
-  std::string timeline_;
-  uint32_t backups_ = 0;
 };
 
 bool IsPowerLoss(const plan::Drill& drill);

@@ -52,8 +52,10 @@ constexpr std::array kSituationRows = {
     SituationRow{"expiry disturbed", Drill::IO_ERROR, Need::kExpire},
     SituationRow{"restore: killed", Drill::KILL},
     SituationRow{"restore: a file can't be read", Drill::IO_ERROR},
+    SituationRow{"restore: server's disk full", Drill::SERVER_DISK_FULL},
+    SituationRow{"expiry during a restore", Drill::EXPIRY, Need::kExpire},
 };
-static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kRestoreUnreadable) + 1);
+static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kRestoreExpiry) + 1);
 
 // Returns why the situation can't come about; empty if it can.
 std::string WhyImpossible(const SituationRow& row, const DrillSite& site) {
@@ -110,6 +112,8 @@ Situation SituationOfFault(const Drill& drill) {
 Situation SituationOfRestore(Drill::Fault fault) {
   if (fault == Drill::KILL) return Situation::kRestoreKill;
   if (fault == Drill::IO_ERROR) return Situation::kRestoreUnreadable;
+  if (fault == Drill::SERVER_DISK_FULL) return Situation::kRestoreServerFull;
+  if (fault == Drill::EXPIRY) return Situation::kRestoreExpiry;
   return fault == Drill::CUT ? Situation::kRestoreCut : Situation::kRestoreFullDisk;
 }
 
@@ -158,6 +162,7 @@ void CountTime(uint64_t ms, DrillTally::Times* times) {
 void AddDrillTally(const DrillTally& tally, DrillTally* total) {
   AddDrillRows(tally.objects(), total->mutable_objects());
   AddDrillRows(tally.situations(), total->mutable_situations());
+  total->set_restores_saved(total->restores_saved() + tally.restores_saved());
   AddDrillTimes(tally.saves(), total->mutable_saves());
   AddDrillTimes(tally.restores(), total->mutable_restores());
   for (const auto& [remark, times] : std::map<std::string, uint64_t>(tally.remarks().begin(), tally.remarks().end())) {

@@ -38,6 +38,8 @@ enum class Situation : uint8_t {
   kBrokenExpiry,
   kRestoreKill,
   kRestoreUnreadable,
+  kRestoreServerFull,
+  kRestoreExpiry,
 };
 // REQUIRES: the drill has a fault.
 Situation SituationOfFault(const plan::Drill& drill);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "harness/run/drill/strike_text.h"
 
 namespace holdfast::run {
 
@@ -29,13 +30,16 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Run(const Order& order) {
   const plan::Step step = has_plain_restore_ && !needs_objects_ ? order.step : plan::Step();
   const plan::Drill::Fault fault = step.drill().restore_fault();
   absl::StatusOr<Attempt> attempt = Try(order, order.over_old ? Server::kAsItIs : server_, step);
-  const bool is_struck = attempt.ok() && !attempt->restored.command.struck.empty();
-  if (is_struck) record_->CountStruck(SituationOfRestore(fault));
-  if (is_struck && !attempt->restored.command.succeeded) {
-    record_->CountReported(SituationOfRestore(fault));
-    attempt = Try(order, record_->site().Procedure().restores_over_old ? Server::kAsItIs : server_, {});
+  if (!attempt.ok()) return attempt;
+  if (attempt->restored.command.strike) {
+    record_->CountStruck(SituationOfRestore(fault));
+    if (attempt->has_failed_under_fault()) record_->CountReported(SituationOfRestore(fault));
+    return attempt;
   }
-  if (attempt.ok() && !attempt->restored.command.succeeded) attempt = TryOtherServer(order, *std::move(attempt));
+  const bool has_place = order.step.drill().has_call() || order.step.drill().restore_fault() == plan::Drill::SERVER_DISK_FULL;
+  if (has_place) record_->NoteIdle("its fault did not strike");
+  record_->KeepCalls(step, attempt->restored.calls);
+  if (!attempt->restored.command.succeeded) attempt = TryOtherServer(order, *std::move(attempt));
   has_plain_restore_ |= attempt.ok() && attempt->is_right() && order.disturbances.empty();
   return attempt;
 }
@@ -50,8 +54,8 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Try(const Order& order, Dril
   const std::string what = target.kind == plan::Drill::NAME     ? absl::StrCat("backup ", target.backup)
                            : target.kind == plan::Drill::LATEST ? "the latest state"
                                                                 : target.text;
-  record_->Log(
-      absl::StrCat("restore of ", what, ": ", command.struck, command.struck.empty() ? "" : "; ", command.ending));
+  record_->Log(absl::StrCat("restore of ", what, ": ", command.strike ? StrikeText(*command.strike) + "; " : "", command.ending));
+  if (attempt.restored.expiry) record_->Log("meanwhile " + attempt.restored.expiry->ending);
   std::optional<check::DatabaseState>& state = attempt.restored.state;
   if (state && !state->empty() && record_->options().changes_a_row) {
     state->begin()->second = {.text = "changed by the canary"};
@@ -90,11 +94,11 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::TryOtherServer(const Order& 
 
 void RestoreCheck::Count(const Order& order, const Attempt& attempt, const std::vector<Situation>& circumstances) {
   const CommandRun& command = attempt.restored.command;
-  record_->counters()->set_restores_chaos(record_->counters()->restores_chaos() + 1);
+  record_->CountComparison();
   if (command.succeeded) CountTime(command.took_ms, record_->tally()->mutable_restores());
   if (attempt.is_right()) RemarkOn(attempt.comparison);
   std::vector<Situation> disturbances = order.disturbances;
-  if (!command.struck.empty()) disturbances.push_back(SituationOfRestore(order.step.drill().restore_fault()));
+  if (command.strike) disturbances.push_back(SituationOfRestore(order.step.drill().restore_fault()));
   if (!attempt.is_right() && !disturbances.empty()) return record_->CountRestore(disturbances.back(), false);
   if (command.succeeded || !attempt.has_all()) {
     CountObjects(attempt.comparison, record_->site().Kinds(), record_->tally());
@@ -117,12 +121,6 @@ check::Violation Explained(std::string_view code, check::Facts facts, const chec
   std::vector<std::string> evidence = inner.evidence;
   if (check::FindFact(facts, "message") == nullptr) evidence.insert(evidence.begin(), inner.summary);
   return {code, std::move(facts), std::move(evidence)};
-}
-
-check::Facts FactsOfFault(plan::Drill::Fault fault, const CommandRun& command) {
-  check::Facts facts = {{"kind", plan::Drill::Fault_Name(fault)}, {"fault", command.struck}};
-  if (!command.place.empty()) facts.emplace_back("place", command.place);
-  return facts;
 }
 
 }  // namespace holdfast::run

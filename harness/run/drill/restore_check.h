@@ -1,7 +1,6 @@
 // Restores one target on a new server, and has the judge compare what comes back.
 //
-// A restore that fails under a fault is right if it succeeds without the fault; one that succeeds must be right,
-// whatever struck it. A fault strikes only after a plain restore, so that a plain mistake is not blamed on it.
+// A fault strikes only after a plain restore, so that a plain mistake is not blamed on it. One thread.
 
 #ifndef HARNESS_RUN_DRILL_RESTORE_CHECK_H_
 #define HARNESS_RUN_DRILL_RESTORE_CHECK_H_
@@ -30,6 +29,7 @@ class RestoreCheck {
     check::DrillJudge::Comparison comparison;
 
     bool has_all() const { return restored.state && !comparison.violation; }
+    bool has_failed_under_fault() const { return restored.command.strike && !restored.command.succeeded; }
     bool is_right() const { return restored.command.succeeded && has_all(); }
     // Returns what is wrong, without a word about faults. REQUIRES: !is_right().
     check::Violation Wrong() const;
@@ -47,7 +47,7 @@ class RestoreCheck {
   absl::StatusOr<Attempt> TryOtherServer(const Order& order, Attempt failed);
   void RemarkOn(const check::DrillJudge::Comparison& comparison);
 
-  DrillRecord* const record_;
+  DrillRecord* record_;
   DrillSite::Server server_ = DrillSite::Server::kProvided;
   bool needs_objects_ = false;  // The restore command fails unless it finds the objects that it replaces.
   bool has_plain_restore_ = false;
@@ -55,9 +55,6 @@ class RestoreCheck {
 
 // Returns a violation of this code that has the other one as its evidence.
 check::Violation Explained(std::string_view code, check::Facts facts, const check::Violation& inner);
-
-// Returns the facts about a fault that has struck the command.
-check::Facts FactsOfFault(plan::Drill::Fault fault, const CommandRun& command);
 
 }  // namespace holdfast::run
 

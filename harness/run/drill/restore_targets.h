@@ -1,10 +1,13 @@
-// The targets of a recipe's restores: what has happened to each since it was last right, and the sentence for one that
+// The targets of a procedure's restores: what has happened to each since it was last right, and the sentence for one that
 // is wrong.
+//
+// A restore that fails under a fault is right if it succeeds without the fault; one that succeeds must be right,
+// whatever struck it.
 //
 // After an error of the site or a finding, all methods do nothing. One thread.
 
-#ifndef HARNESS_RUN_DRILL_RECIPE_TARGETS_H_
-#define HARNESS_RUN_DRILL_RECIPE_TARGETS_H_
+#ifndef HARNESS_RUN_DRILL_RESTORE_TARGETS_H_
+#define HARNESS_RUN_DRILL_RESTORE_TARGETS_H_
 
 #include <cstdint>
 #include <map>
@@ -14,18 +17,21 @@
 #include <vector>
 
 #include "harness/check/backups/repository_model.h"
+#include "harness/check/backups/restore_memory.h"
 #include "harness/run/drill/restore_check.h"
 
 namespace holdfast::run {
 
-class RecipeTargets {
+class RestoreTargets {
  public:
   using Backup = check::RepositoryModel::Backup;
   using Mark = check::RepositoryModel::Mark;
 
-  // The arguments outlive the object. `status` takes the first error.
-  RecipeTargets(DrillRecord* record, check::RepositoryModel* model, absl::Status* status)
-      : record_(*record), model_(*model), status_(*status), restores_(record) {}
+  // The record outlives the object.
+  explicit RestoreTargets(DrillRecord* record)
+      : record_(record), procedure_(record->site().Procedure()), model_(procedure_.archives), restores_(record) {}
+
+  check::RepositoryModel& model() { return model_; }
 
   // A fault, an expiry or a fork of the history.
   struct Event {
@@ -34,32 +40,45 @@ class RecipeTargets {
     std::vector<std::string> lines = {};
     uint32_t period = 0;  // Not 0: the event is a fault in the middle of the command of this period.
     bool is_unpromised = false;
+    bool may_harm_archive = false;
   };
   // The events of a backup or a mark come after this call.
   void OnPeriod(const DrillRecord::Done& done);
   void OnEvent(Event event) { events_.push_back(std::move(event)); }
+  // The newest backup has replaced all others, and the next one may replace it before that fails.
+  void OnOnlyNewestKept();
 
   // How a target is restored, as in RestoreCheck::Order.
-  struct Manner {
-    plan::Step step;
+  struct Options {
+    plan::Step step = {};
     bool goes_on = false;
   };
   // These return whether the target was restored, and was right.
-  bool Restore(const Backup& backup, const Manner& manner);
-  bool Restore(const Mark& mark, const Manner& manner);
-  bool RestoreLatest(const Manner& manner);
+  bool Restore(const Backup& backup, const Options& options);
+  bool Restore(const Mark& mark, const Options& options);
+  bool RestoreLatest(const Options& options);
   // Lists the backups, if the recipe can.
   void List();
 
-  // These return whether the target was right after the last event.
+  // From now on, a target that is older than this moment is not restored if the memory knows the result. May be null.
+  void SaveRestoresWith(check::RestoreMemory* memory);
+  // Returns whether the memory knows that the latest state is right, which then counts as checked.
+  bool RecallLatest();
+
+  // These return whether that was right after the last event and the last backup.
   bool IsChecked(const Backup& backup) const { return IsKeyChecked({plan::Drill::NAME, backup.number}); }
   bool IsChecked(const Mark& mark) const { return IsKeyChecked({plan::Drill::TIME, mark.period}); }
   bool IsLatestChecked() const { return IsKeyChecked({plan::Drill::LATEST, model_.LatestFrom().value_or(0)}); }
+  bool IsListed() const { return listed_ == Now(); }
   bool has_plain_restore() const { return restores_.has_plain_restore(); }
-  bool has_stopped() const { return !status_.ok() || record_.HasFailed(); }
 
  private:
   using Key = std::pair<plan::Drill::Target, uint32_t>;  // with the number of a backup, or else a period
+  struct Moment {
+    size_t events = 0;
+    uint32_t backups = 0;
+    bool operator==(const Moment&) const = default;
+  };
   struct Period {
     size_t events_before = 0;
     bool is_under_load = false;
@@ -74,25 +93,35 @@ class RecipeTargets {
     std::optional<Backup> backup = {};
   };
 
-  bool IsKeyChecked(const Key& key) const { return checked_.contains(key) && checked_.at(key) == events_.size(); }
-  bool Check(Case one, const Manner& manner);
+  Moment Now() const { return {events_.size(), record_->backups()}; }
+  bool IsKeyChecked(const Key& key) const { return checked_.contains(key) && checked_.at(key) == Now(); }
+  bool Check(Case one, const Options& options);
+  // Runs the restore, and returns nullopt if the run has stopped.
+  std::optional<RestoreCheck::Attempt> Run(const Case& one);
+  // Returns the name under which the memory has the target, or nullopt if it can't have it.
+  std::optional<std::string> NameInMemory(const Key& key) const;
+  bool Recall(const Key& key);
+  void NoteExpiry(const plan::Drill& drill, const CommandRun& expiry);
   check::Violation ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
   // Returns the facts of the last event, if there are more events than so many.
   check::Facts FactsSince(size_t events_before) const;
   // Reports the violation with the events since, or only remarks on it after a power loss that was not promised.
   void Blame(check::Violation violation, size_t events_before);
 
-  DrillRecord& record_;
-  check::RepositoryModel& model_;
-  absl::Status& status_;
+  DrillRecord* record_;
+  plan::BackupProcedure procedure_;
+  check::RepositoryModel model_;
   RestoreCheck restores_;
   std::vector<Event> events_;
   std::map<uint32_t, Period> periods_;
-  std::map<Key, size_t> checked_;  // how many events there were when it was last right
-  size_t latest_checked_ = 0;      // the same for any latest state
-  size_t listed_ = 0;              // and for the list
+  std::map<Key, Moment> checked_;  // when it was last right
+  Moment listed_;
+  size_t latest_checked_ = 0;  // how many events there were when any latest state was last right
+  bool keeps_only_newest_ = false;
+  check::RestoreMemory* memory_ = nullptr;
+  Moment remembered_from_;
 };
 
 }  // namespace holdfast::run
 
-#endif  // HARNESS_RUN_DRILL_RECIPE_TARGETS_H_
+#endif  // HARNESS_RUN_DRILL_RESTORE_TARGETS_H_

@@ -1,0 +1,203 @@
+#include "harness/campaign/search/fault_list_run.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "harness/campaign/search/entry_runner.h"
+#include "harness/plan/drill_calls.h"
+#include "harness/plan/generate/drill_plans.h"
+#include "harness/plan/generate/fault_list.h"
+
+namespace holdfast::campaign {
+namespace {
+
+constexpr uint32_t kUnsavedEvery = 10;
+constexpr uint32_t kTriesMax = 4;
+// With this seed the repository has the rules of XFS, which keeps less than ext4.
+constexpr uint64_t kSeedOfList = 1;
+
+std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const run::Result& result) {
+  std::map<uint32_t, std::vector<plan::Drill::Call>> steps;
+  for (const run::DrillTally::Calls& calls : result.drill().calls()) {
+    plan::Drill::Call& call = steps[calls.step() - 1].emplace_back();
+    call.set_program(calls.program());
+    call.set_operation(calls.operation());
+    call.set_shape(calls.shape());
+    call.set_is_short(calls.is_short());
+    call.set_nth(calls.count());
+  }
+  return steps;
+}
+
+// The entries of one set of choices, which share their children.
+class ChoiceSetRun {
+ public:
+  ChoiceSetRun(const Options& options, const ListScope& scope, std::vector<plan::Setting> choices, ListProgress* progress)
+      : options_(options),
+        scope_(scope),
+        choices_(std::move(choices)),
+        list_(options.system->capabilities().backup, scope.samples),
+        progress_(*progress),
+        taken_(progress->done().begin(), progress->done().end()) {}
+
+  absl::Status Run(const ListWatcher& watcher) {
+    if (progress_.entries().empty()) Add(list_.FirstEntries());
+    EntryRunner runner(options_.system);
+    const auto run_input = [&runner](const std::string& input) {
+      EntryTask task;
+      task.ParseFromString(input);
+      return runner.Run(task);
+    };
+    bool is_stopped = false;
+    const auto done = [&](uint64_t index, TrialReport report) {
+      if (is_stopped) return;
+      watcher.done(Take(static_cast<int>(index), std::move(report)));
+      is_stopped = !watcher.go_on();
+    };
+    return RunMany(options_.pool, {.next = [this] { return Next(); },
+                                   .run = nullptr,
+                                   .done = done,
+                                   .go_on = [&] { return !is_stopped && watcher.go_on(); },
+                                   .input = [this](uint64_t index) { return TaskOf(static_cast<int>(index)).SerializeAsString(); },
+                                   .run_input = run_input});
+  }
+
+ private:
+  bool IsWanted(const plan::ListEntry& entry) const {
+    return scope_.faults.empty() || std::ranges::any_of(entry.steps(), [this](const plan::Step& step) {
+             return scope_.faults.contains(step.drill().fault()) || scope_.faults.contains(step.drill().restore_fault());
+           });
+  }
+
+  void Add(const std::vector<plan::ListEntry>& entries) {
+    uint32_t number = 0;
+    for (const plan::ListEntry& entry : entries) {
+      if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part)) *progress_.add_entries() = entry;
+    }
+  }
+
+  std::optional<uint64_t> Next() {
+    std::optional<int> best;
+    for (int i = 0; i < progress_.entries_size(); ++i) {
+      if (!taken_.contains(i) && (!best || progress_.entries(i).rank() < progress_.entries(*best).rank())) best = i;
+    }
+    if (best) taken_.insert(*best);
+    return best;
+  }
+
+  Trial TrialOf(int index) const {
+    Trial trial;
+    plan::Plan* const plan = trial.mutable_plan();
+    *plan = plan::EmptyDrillPlan(kSeedOfList, options_.system->capabilities());
+    *plan->mutable_settings() = {choices_.begin(), choices_.end()};
+    plan->set_system(options_.settings.system());
+    list_.AddSteps(progress_.entries(index), plan);
+    CopySystem(options_.settings, &trial);
+    return trial;
+  }
+
+  EntryTask TaskOf(int index) const {
+    const plan::ListEntry& entry = progress_.entries(index);
+    EntryTask task;
+    *task.mutable_plan() = TrialOf(index).plan();
+    task.set_shared_steps(entry.shared_steps());
+    task.set_shares_site(options_.takes_short_cuts && options_.system->capabilities().backup.can_be_reset);
+    task.set_saves_restores(!entry.counts() && index % kUnsavedEvery != 0);
+    return task;
+  }
+
+  ListedRun Take(int index, TrialReport report) {
+    ListedRun ran{.name = plan::EntryText(progress_.entries(index)), .trial = TrialOf(index), .report = {}};
+    for (const plan::Setting& choice : choices_) absl::StrAppend(&ran.name, ", ", choice.name(), "=", choice.value());
+    ran.report = Attributed(ran.trial, std::move(report));
+    const run::Result& result = ran.report.result();
+    const plan::ListEntry entry = progress_.entries(index);
+    if (result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN) return ran;
+    if (IsFailure(result) && result.counters().steps() <= entry.shared_steps()) return ran;
+    ran.has_missed = !IsFailure(result) && !result.idle_steps().empty();
+    if (ran.has_missed && MoveFault(index, result)) {
+      ran.has_missed = false;
+      taken_.erase(index);
+      return ran;
+    }
+    progress_.add_done(index);
+    if (ran.has_missed) progress_.mutable_earlier()->set_not_struck(progress_.earlier().not_struck() + 1);
+    if (entry.counts()) AddEntriesAfter(entry, result);
+    return ran;
+  }
+
+  // Returns whether the entry is worth another run. Each try keeps further away from the last operation.
+  bool MoveFault(int index, const run::Result& result) {
+    plan::ListEntry* const entry = progress_.mutable_entries(index);
+    plan::Drill* const drill = entry->mutable_steps(0)->mutable_drill();
+    const uint32_t tries = ++tries_[index];
+    if (!drill->has_call() || tries == kTriesMax) return false;
+    const uint64_t count = std::min(plan::CountOf(drill->call(), CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
+    const uint64_t margin = tries == 1 ? 0 : 1 + count * (tries - 2) / 10;
+    if (count > 0) drill->mutable_call()->set_nth(count > margin ? count - margin : 1);
+    return count > 0 || tries == 1;
+  }
+
+  void AddEntriesAfter(const plan::ListEntry& counting, const run::Result& result) {
+    plan::CountedHistory counted;
+    std::map<uint32_t, std::vector<plan::Drill::Call>> calls = CallsByStep(result);
+    const uint64_t sound_steps = result.verdict() == run::Result::VACUOUS ? 0 : result.counters().steps() - (IsFailure(result) ? 1 : 0);
+    for (uint32_t step = counting.shared_steps(); step < sound_steps; ++step) counted.calls[step] = std::move(calls[step]);
+    for (const uint32_t fault : result.drill().possible_faults()) counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
+    std::set<std::string> places(progress_.places().begin(), progress_.places().end());
+    Add(list_.EntriesAfter(counting, counted, &places));
+    *progress_.mutable_places() = {places.begin(), places.end()};
+    if (result.verdict() != run::Result::PASS) progress_.set_lacks_entries(true);
+  }
+
+  const Options& options_;
+  const ListScope& scope_;
+  const std::vector<plan::Setting> choices_;
+  const plan::FaultList list_;
+  ListProgress& progress_;
+  std::set<int> taken_;  // entries that are done or under way, or were not judged
+  std::map<int, uint32_t> tries_;
+};
+
+}  // namespace
+
+absl::Status RunFaultList(const Options& options, const ListScope& scope, const ListWatcher& watcher,
+                          ListProgress* progress) {
+  const plan::Capabilities& system = options.system->capabilities();
+  const auto& pinned = options.settings.pinned();
+  // The settings of a server are not among the choices of a pair.
+  const std::vector<std::vector<plan::Setting>> sets =
+      plan::ChoiceSets(system.backup.is_recipe ? system.settings : std::vector<plan::ServerSetting>(), {pinned.begin(), pinned.end()});
+  progress->set_choice_sets(static_cast<uint32_t>(sets.size()));
+  while (progress->choice_set() < sets.size()) {
+    if (absl::Status ran = ChoiceSetRun(options, scope, sets[progress->choice_set()], progress).Run(watcher); !ran.ok()) return ran;
+    if (progress->choice_set() + 1 == sets.size() || !watcher.go_on()) break;
+    FaultList* const earlier = progress->mutable_earlier();
+    earlier->set_entries(earlier->entries() + progress->entries_size());
+    earlier->set_done(earlier->done() + progress->done_size());
+    for (int i = 0; i < progress->entries_size(); ++i) {
+      if (progress->entries(i).counts() && std::ranges::count(progress->done(), i) == 0) progress->set_lacks_entries(true);
+    }
+    progress->clear_entries();
+    progress->clear_done();
+    progress->set_choice_set(progress->choice_set() + 1);
+  }
+  return absl::OkStatus();
+}
+
+FaultList CountsOf(const ListProgress& progress) {
+  FaultList counts = progress.earlier();
+  counts.set_entries(counts.entries() + progress.entries_size());
+  counts.set_done(counts.done() + progress.done_size());
+  const auto counts_entries = [&progress](uint32_t index) { return progress.entries(static_cast<int>(index)).counts(); };
+  counts.set_is_whole(!progress.lacks_entries() && progress.choice_set() + 1 >= progress.choice_sets() && !progress.entries().empty() &&
+                      std::ranges::count_if(progress.entries(), &plan::ListEntry::counts) ==
+                          std::ranges::count_if(progress.done(), counts_entries));
+  return counts;
+}
+
+}  // namespace holdfast::campaign

@@ -1,0 +1,69 @@
+// One fault that waits at an operation on the repository, whoever makes it: a user's command, or the archiver.
+//
+// Fault model. FULL_DISK and LAST_WRITE fill the disk for a second or two, and SERVER_DISK_FULL does so with the disk of
+// a server. IO_ERROR fails the operation, and a file that could not be read stays so until the action ends. KILL kills
+// the caller. POWER stops all commands and servers at one instant, kills them, and takes from the repository what was
+// not synced; the servers' own files lose nothing. These two come either before or right after an operation that changes
+// a name. PAUSE, TWICE and EXPIRY let the operation pass, and stop the command for a while.
+//
+// Thread rule: that of LiveSystem.
+
+#ifndef HARNESS_DRIVER_DRILL_REPOSITORY_FAULT_H_
+#define HARNESS_DRIVER_DRILL_REPOSITORY_FAULT_H_
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "harness/cluster/strike.h"
+#include "harness/driver/drill/repository_disk.h"
+#include "harness/driver/host/live_system.h"
+#include "harness/plan/plan.pb.h"
+
+namespace holdfast::driver {
+
+class RepositoryFault {
+ public:
+  struct Options {
+    plan::Drill::Fault fault = plan::Drill::NO_FAULT;
+    plan::Drill::Action action = plan::Drill::BACKUP;
+    std::optional<plan::Drill::Call> call = {};  // nullopt: nothing waits
+    uint64_t salt = 0;
+    const process::MountedDisk* disk = nullptr;         // null: that of the repository
+    std::function<absl::Status()> meanwhile = nullptr;  // runs while the command stands still
+    std::function<void()> before_power_loss = nullptr;  // may be null
+  };
+  // The system, the repository and the disk outlive the object. Nothing waits where there is no disk.
+  RepositoryFault(LiveSystem* system, const RepositoryDisk* repository, Options options);
+
+  // Strikes if the operation has come. Never waits for it.
+  void Poll();
+  // Ends the fault. Returns the first error of Holdfast's own side.
+  absl::Status End();
+  // Cuts the power now. REQUIRES: the repository has a disk.
+  void CutPower(process::CallFate held = process::CallFate::kDiskDead);
+  // Stops the command while `meanwhile` runs.
+  void StandStill();
+
+  const std::optional<Strike>& strike() const { return strike_; }
+  bool has_cut_power() const { return has_cut_power_; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  void StrikeAt(const process::HeldCall& held);
+
+  LiveSystem* const system_;
+  const RepositoryDisk* const repository_;
+  const Options options_;
+  const process::MountedDisk* const disk_;
+  absl::Status status_;
+  bool is_waiting_ = false;
+  std::optional<Clock::time_point> heal_at_;
+  std::optional<Strike> strike_;
+  bool has_cut_power_ = false;
+};
+
+}  // namespace holdfast::driver
+
+#endif  // HARNESS_DRIVER_DRILL_REPOSITORY_FAULT_H_

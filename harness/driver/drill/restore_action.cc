@@ -1,0 +1,166 @@
+#include "harness/driver/drill/restore_action.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "harness/plan/drill_calls.h"
+
+namespace holdfast::driver {
+namespace {
+
+using plan::Drill;
+
+constexpr int kLastKindsRead = 2;
+
+// The short appends of a server are mostly lines of its log.
+Drill::Call ServerAppends() {
+  Drill::Call call;
+  call.set_program("*");
+  call.set_operation("append");
+  call.set_shape("*");
+  return call;
+}
+
+}  // namespace
+
+absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& target) {
+  const Drill& drill = step_.drill();
+  const Drill::Fault kind = drill.restore_fault();
+  absl::Status status = parts_.repository->TakeCalls().status();
+  if (status.ok() && parts_.server_disk != nullptr) status = parts_.server_disk->TakeCounts().status();
+  if (!status.ok()) return status;
+  const std::optional<Drill::Call> call = CallOnDisk();
+  RepositoryFault fault(&system_, parts_.repository,
+                        {.fault = kind,
+                         .action = Drill::RESTORE,
+                         .call = call,
+                         .disk = kind == Drill::SERVER_DISK_FULL ? parts_.server_disk : nullptr,
+                         .meanwhile = [this] { return ExpireMeanwhile(); }});
+  UserBackup::Hooks hooks{.on_pause = [&fault] { fault.StandStill(); }, .on_poll = [&fault] { fault.Poll(); }};
+  // The watch takes time, so it counts only the first restore, and those that are steps of a plan.
+  if (kind != Drill::NO_FAULT || !parts_.counted->system_calls || drill.action() == Drill::RESTORE) {
+    hooks.watch = parts_.counted->WatchFor(call ? Drill::NO_FAULT : kind, drill, &system_);
+  }
+  absl::StatusOr<CommandRun> run = parts_.commands->Run(parts_.commands->Restore(target), hooks);
+  if (!run.ok()) return run.status();
+  DrillSite::Restored restored{.command = *std::move(run)};
+  CommandRun& command = restored.command;
+  CompleteStrike(kind, drill, &command);
+  for (const Description::Hazard& hazard : system_.description().hazards()) {
+    if (!absl::StrContains(command.ending, hazard.complaint())) continue;
+    absl::StrAppend(&command.ending, "; your data meets a known defect: ", hazard.warning());
+  }
+  if (kind == Drill::NO_FAULT && hooks.watch && command.succeeded) {
+    parts_.counted->system_calls = system_.user_backup()->details().counts;
+  }
+  status = Read(&fault, &restored);
+  status.Update(fault.End());
+  if (parts_.beside->is_running()) expiry_ = parts_.beside->Wait();
+  if (status.ok() && expiry_) {
+    absl::StatusOr<CommandRun> expiry = parts_.commands->ResultOf(*parts_.beside, *expiry_);
+    status = expiry.status();
+    if (expiry.ok()) restored.expiry = *std::move(expiry);
+  }
+  if (status.ok() && !command.strike) status = KeepCounts(&restored);
+  if (!status.ok()) return status;
+  return restored;
+}
+
+std::optional<Drill::Call> RestoreAction::CallOnDisk() const {
+  const Drill& drill = step_.drill();
+  const Drill::Fault kind = drill.restore_fault();
+  if (kind == Drill::SERVER_DISK_FULL) {
+    if (parts_.server_disk == nullptr) return std::nullopt;
+    Drill::Call call = ServerAppends();
+    call.set_nth(std::max<uint64_t>(1, plan::NthOf(parts_.counted->server_appends.value_or(0), drill.at_permille())));
+    return call;
+  }
+  if ((kind != Drill::IO_ERROR && kind != Drill::EXPIRY) || plan::IsSystemCall(drill.call())) return std::nullopt;
+  std::vector<Drill::Call> reads = parts_.counted->calls;
+  std::erase_if(reads, [](const Drill::Call& call) { return plan::CanStrikeAt(Drill::KILL, call); });
+  // The server's recovery reads last, and reads only a few kinds of files, so it would seldom get its turn.
+  if (std::ssize(reads) > kLastKindsRead && step_.salt() % 2 == 0) {
+    reads.erase(reads.begin(), reads.end() - kLastKindsRead);
+  }
+  return plan::ChooseCall(step_, Drill::IO_ERROR, reads);
+}
+
+// The recovery of the server may be what reads the repository, so the server stands still too.
+absl::Status RestoreAction::ExpireMeanwhile() {
+  SystemNodes& nodes = system_.nodes();
+  if (absl::Status begun = parts_.beside->Begin(parts_.commands->Expire(step_.drill().keep()), {}); !begun.ok()) {
+    return begun;
+  }
+  const bool is_recovering = !system_.user_backup()->is_running();
+  for (uint32_t n = 1; is_recovering && n <= nodes.size(); ++n) nodes.Pause(n);
+  expiry_ = AwaitSecondCommand(&system_, parts_.beside);
+  for (uint32_t n = 1; is_recovering && n <= nodes.size(); ++n) nodes.Resume(n);
+  return absl::OkStatus();
+}
+
+absl::Status RestoreAction::StartServer(RepositoryFault* fault) {
+  // Recovery reads the archive, and a server that gives it up has often taken connections already.
+  system_.set_on_wait([&] {
+    fault->Poll();
+    if (system_.nodes().IsUp(1)) return absl::OkStatus();
+    return absl::UnavailableError("the server of node 1 has ended; the last line of its log: " +
+                                  system_.nodes().LastLogLine(1));
+  });
+  absl::Status status = system_.user_backup()->StartServers();
+  system_.set_on_wait(nullptr);
+  return status;
+}
+
+absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* restored) {
+  CommandRun& command = restored->command;
+  const bool was_struck = fault->strike().has_value();
+  const bool fills_server = step_.drill().restore_fault() == Drill::SERVER_DISK_FULL;
+  // What the server writes after the command has ended is not the command's to report.
+  absl::Status status = fills_server ? fault->End() : absl::OkStatus();
+  if (status.ok() && parts_.server_disk != nullptr && !was_struck && command.succeeded) {
+    const absl::StatusOr<std::vector<process::CallCount>> counts = parts_.server_disk->TakeCounts();
+    status = counts.status();
+    uint64_t& appends = parts_.counted->server_appends.emplace(0);
+    for (const auto& [kind, count] : counts.value_or(std::vector<process::CallCount>())) {
+      if (kind.operation == faults::DiskOperation::kAppend && !kind.is_short) appends += count;
+    }
+  }
+  if (!status.ok()) return status;
+  if (command.succeeded) status = StartServer(fault);
+  // A server that the full disk has ended may have been seen alive for a moment.
+  if (absl::IsUnavailable(status) && fills_server && was_struck) {
+    for (uint32_t n = 1; n <= system_.nodes().size(); ++n) system_.nodes().Kill(n);
+    status = StartServer(fault);
+  }
+  if (absl::IsDeadlineExceeded(status)) return status;
+  if (fault->strike()) command.strike = fault->strike();
+  if (!status.ok() && !was_struck && fault->strike()) command.succeeded = false;
+  if (!command.succeeded && (command.strike || !system_.nodes().IsUp(1))) return absl::OkStatus();
+  // The look at the database must not meet the fault.
+  if (absl::Status ended = fault->End(); !ended.ok()) return ended;
+  restored->has_started = status.ok();
+  absl::StatusOr<check::DatabaseState> state = status.ok() ? parts_.reader->Survey() : status;
+  if (state.ok()) {
+    restored->state = *std::move(state);
+    return absl::OkStatus();
+  }
+  const bool is_of_backup = restored->has_started ? absl::IsDataLoss(state.status()) : absl::IsUnavailable(status);
+  if (!is_of_backup && command.succeeded) return state.status();
+  restored->why_no_state = system_.user_backup()->secrets().Masked(
+      absl::StrReplaceAll(state.status().message(), {{system_.guard().directory() + "/", ""}}));
+  return absl::OkStatus();
+}
+
+absl::Status RestoreAction::KeepCounts(DrillSite::Restored* restored) const {
+  absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
+  if (!calls.ok()) return calls.status();
+  parts_.counted->Add(*calls);
+  restored->calls = WithSystemCalls(*std::move(calls), *system_.user_backup());
+  return absl::OkStatus();
+}
+
+}  // namespace holdfast::driver

@@ -1,0 +1,325 @@
+#include "harness/plan/generate/fault_list.h"
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <iterator>
+#include <span>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "harness/plan/drill_calls.h"
+#include "harness/plan/generate/fault_places.h"
+
+namespace holdfast::plan {
+namespace {
+
+// With these salts a power loss takes all that was not synced, all of its data but no names, or a part of its data.
+constexpr uint64_t kLosesAll = 5;
+constexpr uint64_t kLosesData = 7;
+constexpr uint64_t kLosesSome = 2;
+
+// Tools that alternate between full and incremental backups have begun their second chain by then.
+constexpr uint32_t kBackupsBeforeExpiry = 5;
+constexpr uint32_t kUnreachedPace = 1'000'000;
+constexpr uint32_t kNativeCommands = 24;
+
+enum Occurrences : uint8_t { kFirst = 1, kMiddle = 2, kLast = 4, kEnds = kFirst | kLast, kAllThree = kEnds | kMiddle };
+
+// A fault, and the operations at which it strikes.
+struct FaultRule {
+  Drill::Fault fault = Drill::NO_FAULT;
+  const char* operation = "";
+  Occurrences occurrences = kEnds;
+  bool is_once = false;   // It strikes only one kind of these operations.
+  bool is_after = false;  // as in Drill::Call
+};
+
+// The mistakes that are most common come first. A request that comes first or last has no data behind it, so requests
+// are also struck in the middle.
+constexpr std::array kWriterRules = {
+    FaultRule{Drill::KILL, kRequestCall, kMiddle},
+    FaultRule{Drill::LAST_WRITE, "append", kLast},
+    FaultRule{Drill::FULL_DISK, kAnyWriteCall, kFirst},
+    FaultRule{Drill::CUT, kRequestCall, kAllThree},
+    FaultRule{Drill::KILL, kAnyWriteCall},
+    FaultRule{Drill::KILL, kPipeCall, kMiddle},
+    FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
+    FaultRule{Drill::IO_ERROR, kAnyWriteCall},
+    FaultRule{Drill::CRASH, kRequestCall, kMiddle},
+    FaultRule{Drill::CRASH, kOpenDataCall, kAllThree},
+    FaultRule{Drill::KILL, kOpenDataCall, kMiddle},
+    FaultRule{Drill::IO_ERROR, "close"},
+    FaultRule{Drill::IO_ERROR, "sync"},
+    FaultRule{Drill::IO_ERROR, "rename"},
+    FaultRule{Drill::KILL, "rename", kFirst},
+    FaultRule{.fault = Drill::KILL, .operation = "rename", .occurrences = kLast, .is_after = true},
+    FaultRule{.fault = Drill::KILL, .operation = "unlink", .is_after = true},
+    FaultRule{.fault = Drill::KILL, .operation = "link", .is_after = true},
+    FaultRule{.fault = Drill::POWER, .operation = "rename", .is_after = true},
+    FaultRule{.fault = Drill::POWER, .operation = "unlink", .occurrences = kLast, .is_after = true},
+    FaultRule{Drill::POWER, "sync", kLast},
+    FaultRule{.fault = Drill::POWER, .operation = kAnyWriteCall, .occurrences = kLast, .is_once = true},
+    FaultRule{Drill::IO_ERROR, "create"},
+    FaultRule{Drill::IO_ERROR, "open"},
+    FaultRule{Drill::IO_ERROR, "read"},
+    FaultRule{Drill::IO_ERROR, "unlink"},
+    FaultRule{Drill::IO_ERROR, "link"},
+    FaultRule{Drill::IO_ERROR, "truncate"},
+    FaultRule{Drill::IO_ERROR, "mkdir"},
+    FaultRule{Drill::IO_ERROR, "rmdir"},
+    FaultRule{Drill::IO_ERROR, "sync-directory"},
+    FaultRule{Drill::PAUSE, kRequestCall, kMiddle, /*is_once=*/true},
+    FaultRule{Drill::PAUSE, kOpenDataCall, kMiddle, /*is_once=*/true},
+    FaultRule{Drill::PAUSE, kAnyWriteCall, kFirst, /*is_once=*/true},
+    FaultRule{Drill::TWICE, kAnyWriteCall, kEnds, /*is_once=*/true},
+    FaultRule{Drill::EXPIRY, kAnyWriteCall, kEnds, /*is_once=*/true},
+};
+constexpr std::array kRestoreRules = {
+    FaultRule{Drill::IO_ERROR, "read", Occurrences(kMiddle | kLast)},
+    FaultRule{Drill::CUT, kRequestCall, kAllThree},
+    FaultRule{Drill::KILL, kPipeCall, kMiddle},
+    FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
+    FaultRule{Drill::IO_ERROR, "open"},
+    FaultRule{Drill::KILL, kRequestCall, kMiddle},
+    FaultRule{Drill::KILL, kAppendElsewhereCall, kMiddle},
+    FaultRule{Drill::EXPIRY, "open", kEnds, /*is_once=*/true},
+};
+
+Step CalmStep(Drill::Action action, Drill::Target target = Drill::NAME) {
+  Step step;
+  Drill* const drill = step.mutable_drill();
+  drill->set_action(action);
+  drill->set_target(target);
+  drill->set_is_calm(action == Drill::BACKUP || action == Drill::ARCHIVE || action == Drill::EXPIRE);
+  if (action == Drill::BACKUP) drill->set_pace(kUnreachedPace);
+  if (action == Drill::RESTORE && target == Drill::NAME) step.set_salt(1);  // It chooses the second backup.
+  return step;
+}
+
+Step LoadedBackup(uint32_t pace, Drill::Listing listing, uint32_t changes = 0) {
+  Step step;
+  step.set_salt(pace);
+  step.mutable_drill()->set_pace(pace);
+  step.mutable_drill()->set_listing(listing);
+  step.mutable_drill()->set_changes(changes);
+  return step;
+}
+
+ListEntry EntryOf(uint32_t shared_steps, uint32_t rank, const std::vector<Step>& steps) {
+  ListEntry entry;
+  entry.set_shared_steps(shared_steps);
+  entry.set_rank(rank);
+  *entry.mutable_steps() = {steps.begin(), steps.end()};
+  return entry;
+}
+
+// Returns the occurrences as thousandths, the last one first. No two of them name the same operation.
+std::vector<uint32_t> PermillesOf(Occurrences occurrences, uint32_t samples, uint64_t count) {
+  std::vector<uint32_t> wanted;
+  if ((occurrences & kMiddle) != 0) wanted.push_back(500);
+  if ((occurrences & kLast) != 0) wanted.push_back(1000);
+  if ((occurrences & kFirst) != 0 && (samples > 1 || wanted.empty())) wanted.push_back(0);
+  for (uint32_t i = 1; i + 1 < std::min(samples, 1001U); ++i) wanted.push_back(i * 1000 / (std::min(samples, 1001U) - 1));
+  std::set<uint64_t> taken;
+  std::erase_if(wanted, [&](uint32_t permille) { return !taken.insert(NthOf(count, permille)).second; });
+  return wanted;
+}
+
+bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure& procedure) {
+  // What a power loss does where nothing is promised is only measured, and one place is enough for that.
+  if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
+  if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
+  const bool is_only_of_backups = rule.fault == Drill::CRASH || rule.fault == Drill::PAUSE ||
+                                  rule.fault == Drill::TWICE || rule.fault == Drill::EXPIRY;
+  return !is_only_of_backups || action == Drill::BACKUP || action == Drill::RESTORE;
+}
+
+Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint32_t permille) {
+  Drill* const drill = step.mutable_drill();
+  const bool restores = drill->action() == Drill::RESTORE;
+  restores ? drill->set_restore_fault(rule.fault) : drill->set_fault(rule.fault);
+  drill->set_at_permille(permille);
+  *drill->mutable_call() = kind;
+  drill->mutable_call()->set_nth(NthOf(kind.nth(), permille));
+  if (rule.fault == Drill::KILL || rule.fault == Drill::POWER) drill->mutable_call()->set_is_after(rule.is_after);
+  if (rule.fault == Drill::POWER) step.set_salt(rule.is_after ? kLosesData : kLosesAll);
+  if (restores && rule.fault == Drill::EXPIRY) step.set_salt(0);  // It chooses the backup that expires.
+  return step;
+}
+
+std::string PlaceText(const Drill::Call& call) {
+  return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
+}
+
+}  // namespace
+
+FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples) : procedure_(procedure), samples_(samples) {
+  history_.assign(2, CalmStep(Drill::BACKUP));
+  if (procedure.archives) history_.push_back(CalmStep(Drill::ARCHIVE));
+  first_part_ = static_cast<uint32_t>(history_.size());
+  // A replay ends silently at a file that it can't read only if the backup does not need that file.
+  if (procedure.archives) history_.insert(history_.end(), 3, CalmStep(Drill::ARCHIVE));
+  if (procedure.restores_latest) history_.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
+  if (procedure.restores_names) history_.push_back(CalmStep(Drill::RESTORE));
+  const uint32_t backups = procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
+  for (uint32_t made = 2; made < backups; ++made) history_.push_back(CalmStep(Drill::BACKUP));
+  if (procedure.expires) history_.push_back(CalmStep(Drill::EXPIRE));
+}
+
+ListEntry FaultList::Counting(uint32_t first, uint32_t end) const {
+  ListEntry entry = EntryOf(first, 0, {history_.begin() + first, history_.begin() + end});
+  entry.set_counts(true);
+  return entry;
+}
+
+bool FaultList::CountsLast(const ListEntry& counting) const { return counting.shared_steps() > 0; }
+
+std::vector<ListEntry> FaultList::FirstEntries() const {
+  return {Counting(0, first_part_), EntryOf(0, 0, {LoadedBackup(1, Drill::ASCENDING)}),
+          EntryOf(1, 1, {LoadedBackup(4, Drill::DESCENDING, kNativeCommands)}),
+          EntryOf(1, 3, {LoadedBackup(64, Drill::AS_STORED, kNativeCommands), LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
+}
+
+std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
+                                               std::set<std::string>* places) const {
+  // The archiver also works during backups, and the first backup has no older one to spoil. So the later steps go first.
+  std::vector<ListEntry> entries;
+  std::set<std::pair<Drill::Action, Drill::Target>> met;
+  for (auto step = counted.calls.rbegin(); step != counted.calls.rend(); ++step) {
+    const auto& [index, calls] = *step;
+    const Drill& drill = history_[index].drill();
+    const bool restores = drill.action() == Drill::RESTORE;
+    const bool is_counted_before = drill.action() == Drill::ARCHIVE && index >= first_part_;
+    if (is_counted_before) continue;
+    const bool needs_each_rule = met.emplace(drill.action(), drill.target()).second;
+    for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
+      if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
+      std::vector<Drill::Call> kinds = KindsOf(rule.operation, calls);
+      const std::vector<Drill::Call> all = kinds;
+      std::erase_if(kinds, [&](const Drill::Call& kind) {
+        return rule.is_once || !places->insert(absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
+                                                            rule.is_after ? " after " : " at ", PlaceText(kind)))
+                                    .second;
+      });
+      if (kinds.empty() && !all.empty() && needs_each_rule) kinds = {all.front()};
+      uint32_t rank = 0;
+      for (const Drill::Call& kind : kinds) {
+        for (const uint32_t permille : PermillesOf(rule.occurrences, samples_, kind.nth())) {
+          entries.push_back(EntryOf(index, ++rank, {StruckStep(history_[index], rule, kind, permille)}));
+        }
+      }
+    }
+  }
+  const bool is_through = counted.calls.contains(counting.shared_steps() + counting.steps_size() - 1);
+  if (CountsLast(counting) || !is_through) return entries;
+  std::ranges::move(Situations(counted.possible), std::back_inserter(entries));
+  entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
+  return entries;
+}
+
+std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possible) const {
+  std::vector<ListEntry> entries;
+  uint32_t rank = 0;
+  const auto add = [&](const std::vector<Step>& steps) { entries.push_back(EntryOf(first_part_, ++rank, steps)); };
+  const Step backup = CalmStep(Drill::BACKUP);
+  const Step archive = CalmStep(Drill::ARCHIVE);
+  const Step mark = CalmStep(Drill::MARK_TIME);
+  const Step expire = CalmStep(Drill::EXPIRE);
+
+  for (const Drill::Action action : {Drill::BACKUP, Drill::ARCHIVE, Drill::EXPIRE}) {
+    const bool has_action = action == Drill::BACKUP || (action == Drill::ARCHIVE ? procedure_.archives : procedure_.expires);
+    rank = 0;
+    for (const uint64_t salt : {kLosesAll, kLosesData, kLosesSome}) {
+      if (!has_action || !possible.contains(Drill::POWER_AFTER) || (!procedure_.is_durable && rank > 0)) break;
+      Step step = CalmStep(action);
+      step.set_salt(salt);
+      step.mutable_drill()->set_fault(Drill::POWER_AFTER);
+      add({step});
+      // The second backup may be of another type than the third.
+      if (action == Drill::BACKUP) entries.back().set_shared_steps(1);
+      if (action == Drill::BACKUP && procedure_.is_durable) entries.push_back(EntryOf(0, rank + 1, {step}));
+    }
+  }
+  rank = 0;
+  for (const uint32_t permille : {500, 1000, 0}) {
+    if (!possible.contains(Drill::SERVER_DISK_FULL)) break;
+    Step step = CalmStep(Drill::RESTORE, procedure_.restores_names ? Drill::NAME : Drill::LATEST);
+    step.mutable_drill()->set_restore_fault(Drill::SERVER_DISK_FULL);
+    step.mutable_drill()->set_at_permille(permille);
+    add({step});
+  }
+  rank = 0;
+  if (procedure_.restores_times) add({mark, backup, mark, CalmStep(Drill::RESTORE, Drill::TIME)});
+  if (procedure_.expires) {
+    Step keep_two = expire;
+    keep_two.mutable_drill()->set_keep(2);
+    add({backup, keep_two, backup, expire, backup});
+  }
+  if (!procedure_.has_timelines || !possible.contains(Drill::NO_FAULT)) return entries;
+  for (const Drill::Action fork : {Drill::FAIL_OVER, Drill::RETURN_TO_FILES}) {
+    rank = 1;
+    // The branch that is given up has a backup, or a short or a long part of the archive.
+    for (const size_t archivings : {0, 1, 8}) {
+      if (archivings > 0 && !procedure_.archives) break;
+      std::vector<Step> steps(archivings, archive);
+      steps.insert(steps.begin(), CalmStep(Drill::KEEP_FILES));
+      if (archivings == 0) steps.push_back(backup);
+      steps.insert(steps.end(), {CalmStep(fork), backup});
+      add(steps);
+    }
+  }
+  if (!procedure_.archives) return entries;
+  rank = 1;
+  if (procedure_.restores_names) add({CalmStep(Drill::RESTORE_AND_GO_ON), backup});
+  if (procedure_.restores_latest) add({CalmStep(Drill::RESTORE_AND_GO_ON, Drill::LATEST), backup});
+  if (procedure_.restores_times) add({mark, CalmStep(Drill::RESTORE_AND_GO_ON, Drill::TIME), mark, backup});
+  return entries;
+}
+
+void FaultList::AddSteps(const ListEntry& entry, Plan* plan) const {
+  plan->mutable_steps()->Add(history_.begin(), history_.begin() + entry.shared_steps());
+  plan->mutable_steps()->MergeFrom(entry.steps());
+}
+
+std::vector<std::vector<Setting>> ChoiceSets(const std::vector<ServerSetting>& choices,
+                                             const std::vector<Setting>& pinned) {
+  size_t count = 1;
+  for (const ServerSetting& choice : choices) {
+    if (std::ranges::count(pinned, choice.name, &Setting::name) == 0) count = std::max(count, choice.values.size());
+  }
+  std::vector<std::vector<Setting>> sets(count, pinned);
+  for (size_t i = 0; i < count; ++i) {
+    for (const ServerSetting& choice : choices) {
+      if (std::ranges::count(pinned, choice.name, &Setting::name) > 0) continue;
+      sets[i].emplace_back().set_name(choice.name);
+      sets[i].back().set_value(choice.values[i % choice.values.size()]);
+    }
+  }
+  return sets;
+}
+
+std::string EntryText(const ListEntry& entry) {
+  std::vector<std::string> steps;
+  for (const Step& step : entry.steps()) {
+    const Drill& drill = step.drill();
+    const Drill::Fault fault = drill.fault() != Drill::NO_FAULT ? drill.fault() : drill.restore_fault();
+    std::string& text = steps.emplace_back(Drill::Action_Name(drill.action()));
+    const bool restores = drill.action() == Drill::RESTORE || drill.action() == Drill::RESTORE_AND_GO_ON;
+    if (restores) absl::StrAppend(&text, " ", Drill::Target_Name(drill.target()));
+    if (drill.action() == Drill::BACKUP && !drill.is_calm()) absl::StrAppend(&text, " at pace ", drill.pace());
+    if (fault == Drill::NO_FAULT) continue;
+    absl::StrAppend(&text, " ", Drill::Fault_Name(fault));
+    if (drill.has_call()) absl::StrAppend(&text, drill.call().is_after() ? " after " : " at ", PlaceText(drill.call()));
+    if (fault == Drill::POWER_AFTER) {
+      absl::StrAppend(&text, " with salt ", step.salt());
+    } else {
+      const uint32_t at = drill.at_permille();
+      absl::StrAppend(&text, ", ", at == 0 ? "first" : at == 1000 ? "last" : absl::StrCat(at / 10.0, " %"));
+    }
+  }
+  return absl::StrCat("step ", entry.shared_steps() + 1, ": ", absl::StrJoin(steps, "; "));
+}
+
+}  // namespace holdfast::plan

@@ -1,0 +1,72 @@
+// The list of faults for a backup procedure: every fault at every place where it can do harm.
+//
+// The *history* is a short plan without faults. Runs of it count the operations of each step, which give the *places*:
+// each kind of operation of each program on each kind of file or connection, at its first and its last occurrence. An
+// entry repeats the history up to one step, and adds one fault to that step. Further entries bring about situations that
+// have no place, such as a failover.
+//
+// A place that an earlier step or an earlier set of choices had gets no further entries. Each step and each set still
+// meets each fault at each operation once.
+//
+// The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
+
+#ifndef HARNESS_PLAN_GENERATE_FAULT_LIST_H_
+#define HARNESS_PLAN_GENERATE_FAULT_LIST_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "harness/plan/capabilities.h"
+#include "harness/plan/fault_list.pb.h"
+#include "harness/plan/plan.pb.h"
+
+namespace holdfast::plan {
+
+// What a run of a part of the history has shown.
+struct CountedHistory {
+  // The operations of each step that was carried out without a finding, by its index. `nth` is their count.
+  std::map<uint32_t, std::vector<Drill::Call>> calls;
+  std::set<Drill::Fault> possible;  // on this machine and with these flags. NO_FAULT stands for forks of the history.
+};
+
+class FaultList {
+ public:
+  // Each place is tried at so many `samples` of its occurrences, if that is more than its first and its last one.
+  explicit FaultList(const BackupProcedure& procedure, uint32_t samples = 2);
+
+  // Returns the entries with which each set of choices begins. One of them counts.
+  std::vector<ListEntry> FirstEntries() const;
+  // Returns the entries that follow from the run of one that counts. One of them may count again. `places` has those
+  // that have their entries already, and gets the new ones.
+  std::vector<ListEntry> EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
+                                      std::set<std::string>* places) const;
+  // Returns whether no entry that counts comes after this one.
+  bool CountsLast(const ListEntry& counting) const;
+
+  // Adds the steps of the entry to a plan that has none.
+  void AddSteps(const ListEntry& entry, Plan* plan) const;
+
+ private:
+  ListEntry Counting(uint32_t first, uint32_t end) const;
+  std::vector<ListEntry> Situations(const std::set<Drill::Fault>& possible) const;
+
+  const BackupProcedure procedure_;
+  const uint32_t samples_;
+  std::vector<Step> history_;
+  uint32_t first_part_ = 0;  // These steps are counted by themselves, so that faults can begin early.
+};
+
+// Returns sets of choices in which each value of each choice occurs. Those that are pinned have their value in all.
+// There is at least one set.
+std::vector<std::vector<Setting>> ChoiceSets(const std::vector<ServerSetting>& choices,
+                                             const std::vector<Setting>& pinned);
+
+// Returns words such as "step 2: BACKUP KILL at pg_dump request 1, 50 %", which name the entry in its set of choices.
+std::string EntryText(const ListEntry& entry);
+
+}  // namespace holdfast::plan
+
+#endif  // HARNESS_PLAN_GENERATE_FAULT_LIST_H_

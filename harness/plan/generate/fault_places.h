@@ -1,0 +1,24 @@
+// Groups the operations that were counted in a step into kinds that are few enough to try each.
+//
+// A copy of a server's files writes hundreds of differently named files with the same code. So the paths that one
+// program treats with one operation are made coarser, level by level, until few patterns are left: first names give way
+// to their endings, and then the deeper folders go. Pure functions.
+
+#ifndef HARNESS_PLAN_GENERATE_FAULT_PLACES_H_
+#define HARNESS_PLAN_GENERATE_FAULT_PLACES_H_
+
+#include <string>
+#include <vector>
+
+#include "harness/plan/plan.pb.h"
+
+namespace holdfast::plan {
+
+// Returns the kinds of this operation, each with its count as `nth`. Patterns come before single files, and otherwise
+// the order is that of the names. Appends have the same patterns as writes in general, and are the short ones where
+// there are any.
+std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted);
+
+}  // namespace holdfast::plan
+
+#endif  // HARNESS_PLAN_GENERATE_FAULT_PLACES_H_

@@ -1,0 +1,214 @@
+#include "harness/run/drill/restore_targets.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <limits>
+
+#include "absl/strings/str_cat.h"
+#include "harness/history/utf8.h"
+#include "harness/run/drill/strike_text.h"
+
+namespace holdfast::run {
+
+void RestoreTargets::OnPeriod(const DrillRecord::Done& done) {
+  periods_[done.period] = {events_.size(), done.transactions > 0, done.lines};
+}
+
+void RestoreTargets::OnOnlyNewestKept() {
+  keeps_only_newest_ = true;
+  model_.OnExpiry(1);
+}
+
+bool RestoreTargets::Restore(const Backup& backup, const Options& options) {
+  if (!procedure_.restores_names) return false;
+  const Period& period = periods_.at(backup.period);
+  Case one{.key = {plan::Drill::NAME, backup.number},
+           .order = {.target = {plan::Drill::NAME, backup.number, backup.name}, .wanted = {.period = backup.period, .is_open = keeps_only_newest_}},
+           .events_before = period.events_before,
+           .circumstances = {},
+           .backup = backup};
+  if (period.is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
+  if (backup.number < record_->backups() && !keeps_only_newest_) one.circumstances.push_back(Situation::kOlderBackup);
+  return Check(std::move(one), options);
+}
+
+bool RestoreTargets::Restore(const Mark& mark, const Options& options) {
+  return Check({.key = {plan::Drill::TIME, mark.period},
+                .order = {.target = {plan::Drill::TIME, 0, mark.time}, .wanted = {.period = mark.period}},
+                .events_before = periods_.at(mark.period).events_before,
+                .circumstances = {Situation::kPointInTime},
+                .may_refuse = model_.IsNewestAbandoned(mark.period)},
+               options);
+}
+
+bool RestoreTargets::RestoreLatest(const Options& options) {
+  const std::optional<uint32_t> from = model_.LatestFrom();
+  if (!procedure_.restores_latest || !from) return false;
+  Case one{.key = {plan::Drill::LATEST, *from},
+           .order = {.target = {.kind = plan::Drill::LATEST}, .wanted = {.period = *from, .is_open = true}},
+           .events_before = latest_checked_,
+           .circumstances = {Situation::kLatest},
+           .may_refuse = procedure_.archives && model_.IsNewestAbandoned(std::numeric_limits<uint32_t>::max())};
+  if (periods_.at(*from).is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
+  const bool is_right = Check(std::move(one), options);
+  if (is_right) latest_checked_ = events_.size();
+  return is_right;
+}
+
+void RestoreTargets::SaveRestoresWith(check::RestoreMemory* memory) {
+  memory_ = memory;
+  remembered_from_ = Now();
+}
+
+// A log that a command fetches may be harmed on the server, where no change is seen.
+std::optional<std::string> RestoreTargets::NameInMemory(const Key& key) const {
+  if (memory_ == nullptr || key.first == plan::Drill::TIME) return std::nullopt;
+  if (key.first == plan::Drill::NAME) {
+    return key.second <= remembered_from_.backups ? std::optional(absl::StrCat(key.second)) : std::nullopt;
+  }
+  const auto is_new = [this](const Backup& backup) { return backup.number > remembered_from_.backups; };
+  const auto since = events_.begin() + static_cast<std::ptrdiff_t>(remembered_from_.events);
+  const bool may_have_moved = std::ranges::any_of(model_.Restorable(), is_new) ||
+                              std::ranges::any_of(since, events_.end(), &Event::may_harm_archive) ||
+                              (procedure_.archives && !procedure_.has_timelines);
+  return may_have_moved ? std::nullopt : std::optional<std::string>("latest");
+}
+
+bool RestoreTargets::Recall(const Key& key) {
+  const std::optional<std::string> name = NameInMemory(key);
+  if (record_->has_stopped() || !name || !memory_->IsKnownToBeRight(*name, record_->site().Changes())) return false;
+  checked_[key] = Now();
+  record_->tally()->set_restores_saved(record_->tally()->restores_saved() + 1);
+  return true;
+}
+
+bool RestoreTargets::RecallLatest() {
+  const std::optional<uint32_t> from = model_.LatestFrom();
+  if (!from || !Recall({plan::Drill::LATEST, *from})) return false;
+  latest_checked_ = events_.size();
+  return true;
+}
+
+std::optional<RestoreCheck::Attempt> RestoreTargets::Run(const Case& one) {
+  if (record_->has_stopped() || !record_->Note(record_->site().SetOriginalAside())) return std::nullopt;
+  const std::optional<std::string> name = NameInMemory(one.key);
+  const std::vector<check::FileChange> changes = name ? record_->site().Changes() : std::vector<check::FileChange>();
+  absl::StatusOr<RestoreCheck::Attempt> attempt = restores_.Run(one.order);
+  if (!record_->Note(attempt.status())) return std::nullopt;
+  if (name && attempt->is_right() && attempt->restored.read) memory_->Add(*name, changes, *attempt->restored.read);
+  return *std::move(attempt);
+}
+
+void RestoreTargets::NoteExpiry(const plan::Drill& drill, const CommandRun& expiry) {
+  const uint32_t keep = std::max(drill.keep(), 1U);
+  model_.OnExpiry(keep);
+  OnEvent({Situation::kAfterExpiry,
+           {{"kind", plan::Drill::Action_Name(plan::Drill::EXPIRE)}, {"fault", absl::StrCat("an expiry with a retention of ", keep)}},
+           {expiry.ending}});
+}
+
+bool RestoreTargets::Check(Case one, const Options& options) {
+  const plan::Drill& drill = options.step.drill();
+  const bool is_asked_for = drill.action() != plan::Drill::BACKUP || drill.restore_fault() != plan::Drill::NO_FAULT;
+  if (!is_asked_for && one.key.first == plan::Drill::NAME && Recall(one.key)) return true;
+  if (checked_.contains(one.key)) one.events_before = checked_.at(one.key).events;
+  for (size_t i = one.events_before; i < events_.size(); ++i) one.order.disturbances.push_back(events_[i].situation);
+  one.order.step = options.step;
+  one.order.goes_on = options.goes_on;
+  // A restore over old files reads less, so the memory can't have it.
+  one.order.over_old = procedure_.restores_over_old && restores_.has_plain_restore() && memory_ == nullptr;
+  std::optional<RestoreCheck::Attempt> attempt = Run(one);
+  // The target may be gone after an expiry. What is still owed is restored when the plan ends.
+  if (attempt && attempt->restored.expiry && (attempt->is_right() || attempt->has_failed_under_fault())) {
+    if (attempt->is_right()) restores_.Count(one.order, *attempt, one.circumstances);
+    NoteExpiry(drill, *attempt->restored.expiry);
+    return attempt->is_right();
+  }
+  if (attempt && attempt->has_failed_under_fault()) {
+    if (!procedure_.restores_over_old && Recall(one.key)) return true;
+    one.order.step = {};
+    one.order.over_old = procedure_.restores_over_old;
+    attempt = Run(one);
+  }
+  if (!attempt) return false;
+  if (one.may_refuse && !attempt->restored.command.succeeded) {
+    record_->Remark("a replay was refused while the newest backup lay on an abandoned timeline, which is no finding");
+    return false;
+  }
+  restores_.Count(one.order, *attempt, one.circumstances);
+  if (attempt->is_right()) {
+    checked_[one.key] = Now();
+    return true;
+  }
+  check::Violation violation = ViolationOf(one, *attempt);
+  const Period& period = periods_.at(one.order.wanted.period);
+  violation.evidence.insert(violation.evidence.end(), period.lines.begin(), period.lines.end());
+  violation.evidence.push_back(attempt->restored.command.ending);
+  Blame(std::move(violation), one.events_before);
+  return false;
+}
+
+check::Violation RestoreTargets::ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const {
+  check::Violation inner = attempt.Wrong();
+  const CommandRun& command = attempt.restored.command;
+  const int64_t lacking = command.succeeded ? attempt.comparison.lacking.value_or(0) : 0;
+  // The checker's own sentence is about a backup.
+  if (!one.backup && lacking != 0) {
+    inner.summary =
+        absl::StrCat("the restored database is ", std::abs(lacking), " transactions too ", lacking > 0 ? "old" : "new");
+  }
+  if (command.strike) return Explained("restore.hides-failure", FactsOfStrike(*command.strike), inner);
+  check::Facts facts = FactsSince(one.events_before);
+  if (one.backup && one.backup->has_succeeded && facts.empty()) return inner;
+  if (one.backup && one.backup->has_succeeded && events_.back().period == one.backup->period) {
+    return Explained("backup.hides-failure", facts, inner);
+  }
+  if (one.key.first == plan::Drill::LATEST && lacking > 0) {
+    facts.emplace_back("count", lacking);
+    return {"restore.latest-lacks-commits", facts, inner.evidence};
+  }
+  facts.emplace_back("message", command.succeeded ? inner.summary : "the restore command fails: " + command.complaint);
+  if (!one.backup) {
+    return Explained(one.key.first == plan::Drill::TIME ? "restore.time-is-wrong" : "restore.latest-is-wrong", facts,
+                     inner);
+  }
+  facts.emplace_back("name", history::ReadableText(one.backup->name));
+  return Explained(one.backup->is_promised ? "backup.spoilt" : "backup.offered-but-wrong", facts, inner);
+}
+
+void RestoreTargets::List() {
+  if (record_->has_stopped() || !procedure_.lists) return;
+  const absl::StatusOr<CommandRun> list = record_->site().List();
+  if (!record_->Note(list.status())) return;
+  record_->Log(list->ending);
+  check::Facts facts = FactsSince(listed_.events);
+  std::optional<check::Violation> violation;
+  if (!list->succeeded && record_->history().has_backup) {
+    facts.emplace_back("message", list->complaint);
+    violation = check::Violation("backup.list-fails", facts, {list->ending});
+  } else if (const std::optional<check::Violation> lost =
+                 model_.OnList(list->succeeded ? list->lines : std::vector<std::string>())) {
+    facts.insert(facts.end(), lost->facts.begin(), lost->facts.end());
+    violation = check::Violation(lost->code, facts, lost->evidence);
+  }
+  if (violation && listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
+  if (violation) Blame(*std::move(violation), listed_.events);
+  listed_ = Now();
+}
+
+check::Facts RestoreTargets::FactsSince(size_t events_before) const {
+  return events_before < events_.size() ? events_.back().facts : check::Facts();
+}
+
+void RestoreTargets::Blame(check::Violation violation, size_t events_before) {
+  if (!events_.empty() && events_.back().is_unpromised) return record_->Log("not promised: " + violation.summary);
+  constexpr size_t kEventsShown = 3;
+  for (size_t i = std::max(events_before + kEventsShown, events_.size()) - kEventsShown; i < events_.size(); ++i) {
+    for (const std::string& line : events_[i].lines) {
+      if (std::ranges::find(violation.evidence, line) == violation.evidence.end()) violation.evidence.push_back(line);
+    }
+  }
+  record_->Report(std::move(violation));
+}
+
+}  // namespace holdfast::run

@@ -1,0 +1,96 @@
+#include "harness/run/drill/strike_text.h"
+
+#include "absl/strings/str_cat.h"
+#include "harness/plan/drill_calls.h"
+
+namespace holdfast::run {
+namespace {
+
+using plan::Drill;
+
+// Returns words such as "the rename to backup.info".
+std::string OperationText(faults::DiskOperation operation, const Strike& strike) {
+  using enum faults::DiskOperation;
+  const std::string path = strike.path == "." ? "the repository" : strike.path;
+  switch (operation) {
+    case kAppend:
+    case kWrite:
+      return absl::StrCat("the write to ", path, " at byte ", strike.number);
+    case kRead:
+      return absl::StrCat("the read of ", path, " at byte ", strike.number);
+    case kSync:
+    case kSyncDirectory:
+      return "the sync of " + path;
+    case kRename:
+      return "the rename to " + path;
+    case kUnlink:
+    case kRemoveDirectory:
+      return "the removal of " + path;
+    case kOpen:
+      return "the opening of " + path;
+    case kClose:
+      return "the closing of " + path;
+    case kTruncate:
+      return "the truncation of " + path;
+    default:
+      return "the creation of " + path;
+  }
+}
+
+const char* MeanwhileText(Drill::Fault fault) {
+  return fault == Drill::PAUSE ? "checkpoints passed" : fault == Drill::TWICE ? "a second backup ran" : "an expiry ran";
+}
+
+std::string StrikeOnDiskText(const std::string& operation, const Strike& strike) {
+  const std::string when = absl::StrCat(strike.is_after ? "right after " : "at ", operation);
+  const std::string by = " by " + strike.program;
+  switch (strike.fault) {
+    case Drill::FULL_DISK:
+    case Drill::LAST_WRITE:
+      return absl::StrCat("the disk was full at ", operation, by);
+    case Drill::SERVER_DISK_FULL:
+      return absl::StrCat("the disk of the new server was full at ", operation, by);
+    case Drill::IO_ERROR:
+      return absl::StrCat(operation, by, " failed");
+    case Drill::KILL:
+      return absl::StrCat(strike.program, " was killed ", when);
+    case Drill::POWER:
+      return absl::StrCat("the power went ", when, by, " (", strike.file_system, ")");
+    default:
+      return absl::StrCat(MeanwhileText(strike.fault), " while the command stood still after ", operation, by);
+  }
+}
+
+}  // namespace
+
+std::string StrikeText(const Strike& strike) {
+  if (strike.operation) return StrikeOnDiskText(OperationText(*strike.operation, strike), strike);
+  const std::string when = absl::StrCat(" at step ", strike.number, " of the command");
+  switch (strike.fault) {
+    case Drill::POWER_AFTER:
+      return absl::StrCat("the power went right after ",
+                          strike.action == Drill::BACKUP   ? "a backup"
+                          : strike.action == Drill::EXPIRE ? "an expiry"
+                                                           : "an archiving",
+                          " (", strike.file_system, ")");
+    case Drill::FULL_DISK:
+    case Drill::LAST_WRITE:
+      return absl::StrCat("the disk was full when ", strike.program, " wrote to ", strike.path, " at byte ", strike.number);
+    case Drill::CRASH:
+      return absl::StrCat("the server crashed while ", strike.program, " ran,", when);
+    case Drill::CUT:
+      return absl::StrCat("the connection of ", strike.program, " broke", when);
+    case Drill::KILL:
+      return absl::StrCat(strike.program, " was killed", when);
+    default:
+      return absl::StrCat(MeanwhileText(strike.fault), " while ", strike.program, " stood still", when);
+  }
+}
+
+check::Facts FactsOfStrike(const Strike& strike) {
+  check::Facts facts = {{"kind", Drill::Fault_Name(strike.fault)}, {"fault", StrikeText(strike)}};
+  if (strike.operation && strike.place) facts.emplace_back("place", plan::KindText(*strike.place));
+  return facts;
+}
+
+}  // namespace holdfast::run
