@@ -357,6 +357,18 @@ void RunningCampaign::TakeNewPlan(const JudgedPlan& judged, const std::string& n
     return Note(absl::StrCat(name, " was not judged, since Holdfast's own side failed: ", result.harness_error()));
   }
   const std::string& profile = judged.profile;
+  const std::vector<std::string> defects =
+      IsFailure(result) ? UnguardedDefects(AsFound(PendingOf(trial(), result, found_by, profile))) : std::vector<std::string>();
+  if (!defects.empty()) {
+    RemoveEvidenceOfRun(result);
+    TrialReport warning = report;
+    warning.mutable_result()->set_verdict(run::Result::PASS);
+    warning.mutable_result()->clear_violations();
+    for (const std::string& defect : defects) {
+      (*warning.mutable_result()->mutable_drill()->mutable_remarks())["warning: a fault has met a known defect that no script can guard against: " + defect] = 1;
+    }
+    return AddReport(judged, warning, state_.mutable_tally());
+  }
   const int unknown = state_.tally().unknown_reasons_size();
   AddReport(judged, report, state_.mutable_tally());
   if (IsFailure(result)) TakeFinding(PendingOf(trial(), result, found_by, profile));

@@ -113,6 +113,10 @@ class DrillSite {
 
   // Returns what a user has to know of this run besides, a sentence each.
   virtual std::vector<std::string> Remarks() const = 0;
+  // Returns the names of the programs that have written to the repository.
+  virtual std::set<std::string> Writers() const { return {}; }
+  // Returns a new folder with a copy of the repository, which the caller owns; or an empty text.
+  virtual std::string KeepEvidence() { return ""; }
   // Returns the ends of the servers' logs.
   virtual std::string Logs() const = 0;
   // Returns the secrets that were recognised in the user's commands and their output so far.

@@ -85,6 +85,11 @@ add_subdirectory(systems/nats)
 add_subdirectory(systems/rocksdb)
 add_subdirectory(systems/sqlite)
 
+holdfast_test(holdfast_drill_site_test SRCS drill/folder_copy_test.cc drill/written_folders_test.cc sandbox/user_command_test.cc
+  DEPS holdfast_driver_drill)
+# The program holdfast-command is looked for beside the one that starts it.
+set_target_properties(holdfast_drill_site_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/harness/cli)
+add_dependencies(holdfast_drill_site_test holdfast-command)
 holdfast_test(holdfast_reproducer_test SRCS reproducer/reduce_story_test.cc DEPS holdfast_driver_cluster)
 
 # The trials start many small clusters, some of which wait for drivers that don't answer.

@@ -1,5 +1,6 @@
 #include "harness/driver/driver_system.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -161,10 +162,10 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
   first.tuning = settled.settings;
   absl::StatusOr<std::unique_ptr<RunGuard>> shared = std::unique_ptr<RunGuard>();
   const RunGuard::Options guard{.parent = options.live.work_parent, .guard_binary = options.live.guard_binary};
-  if (!first.backup.load.empty()) {
+  if (has_drills || !first.backup.load.empty()) {
     shared = RunGuard::Start(guard);
     if (!shared.ok()) return absl::InvalidArgumentError(absl::StrCat("--work-dir: ", shared.status().message()));
-    first.work_parent = (*shared)->directory();
+    if (!first.backup.load.empty()) first.work_parent = (*shared)->directory();
   }
   absl::StatusOr<DriverDrillSite::Preparation> preparation = Preflight(first, *description, options.faults != plan::DrillFaults::kNone);
   if (!preparation.ok()) return preparation.status();
@@ -207,7 +208,10 @@ absl::StatusOr<std::shared_ptr<DrillSite>> DriverSystem::MakeDrillSite(const pla
   DriverDrillSite::Options site{.commands = live.backup,
                                 .faults = options_.faults,
                                 .disk = live.disk.value_or(plan.seed() % 3 == 0 ? Model::kExt4 : Model::kXfs),
-                                .preparation = preparation_};
+                                .preparation = preparation_,
+                                .evidence_parent = shared_->directory(),
+                                // The process ends with its drills.
+                                .open_evidence_parent = open(shared_->directory().c_str(), O_PATH | O_CLOEXEC)};
   if (live.backup.recipe) {
     for (const plan::ServerSetting& choice : capabilities_.settings)
       live.tuning.try_emplace(choice.name, choice.values[0]);

@@ -53,8 +53,8 @@ class DriverSystem final : public System {
 
   const Options options_;
   const plan::Capabilities capabilities_;
-  // Its directory is the cache of all runs, and takes their evidence. With a user's commands, whose sandbox would hide
-  // it, it only has the image of --load. May be null.
+  // Its directory is the cache of all runs, and takes their evidence. A user's commands, whose sandbox would hide it,
+  // have no cache, but the image of --load. May be null.
   const std::unique_ptr<RunGuard> shared_;
   const DriverDrillSite::Preparation preparation_;
   const SharedFolders folders_;

@@ -18,6 +18,7 @@
 #include <functional>
 #include <future>
 #include <iterator>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -129,7 +130,7 @@ TEST_F(DiskCallsTest, CountsEveryOperationByProgramAndShape) {
     ReadByte("8.dump");
     std::filesystem::remove_all(At("run 1\n"));
   }).join();
-  EXPECT_EQ(Counts(), (std::vector<std::string>{"1 mkdir run #\n", "2 create run #\n/#.tmp", "3 append run #\n/#.tmp",
+  EXPECT_EQ(Counts(), (std::vector<std::string>{"1 mkdir run #\n", "2 create run #\n/#.tmp", "3 append run #\n/#.tmp", "4 close run #\n/#.tmp",
                                                 "1 short append run #\n/#.tmp", "1 write run #\n/#.tmp",
                                                 "1 sync run #\n/#.tmp", "1 truncate run #\n/#.tmp", "1 rename #.dump",
                                                 "1 link latest", "1 sync-directory .", "2 open #.dump", "2 read #.dump",
@@ -180,6 +181,54 @@ TEST_F(DiskCallsTest, AnIoErrorStrikesOneWriteOrSync) {
   ASSERT_TRUE(disk_->LosePower(1).ok());
   std::ifstream log(At("log"));
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(log), {}), std::string(3, '\0'));
+}
+
+TEST_F(DiskCallsTest, APatternTakesWritesOfAnyLengthToAnyFileThatItMatches) {
+  std::filesystem::create_directories(At("a/b"));
+  auto result = Trap({"*", kAny, "a/*.gz", false}, 3, [&] {
+    return Append("a/b/one.gz", 4096) + Append("a/one.txt", 10) + Append("a/two.gz", 10) + Append("a/two.gz", 10);
+  });
+  EXPECT_EQ(AwaitHeld().offset, 10U);
+  EXPECT_TRUE(disk_->Release(CallFate::kDropped).ok());
+  EXPECT_EQ(result.get(), EIO);
+  EXPECT_EQ(RealSize("a/two.gz"), 10U);
+}
+
+TEST_F(DiskCallsTest, AFailedCloseLosesTheLastBlockAndFailsTheNextSync) {
+  for (const bool syncs_whole_disk : {false, true}) {
+    const std::string name = syncs_whole_disk ? "1" : "2";
+    auto result = Trap({program_, kClose, "#", false}, 1, [&] {
+      const int file = open(At(name).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+      const std::string bytes(5000, 'x');
+      return write(file, bytes.data(), bytes.size()) == 5000 && close(file) != 0 ? errno : 0;
+    });
+    EXPECT_TRUE(disk_->Release(CallFate::kIoError).ok());
+    EXPECT_EQ(result.get(), EIO);
+    EXPECT_EQ(std::filesystem::file_size(At(name)), 4096U);
+    const auto syncs = [&] { return syncs_whole_disk ? SyncWholeDisk(At("").c_str()) : With(name, O_RDONLY, fsync) == 0; };
+    EXPECT_FALSE(syncs());
+    EXPECT_TRUE(syncs());
+  }
+}
+
+TEST_F(DiskCallsTest, ACloseWhoseErrorNobodyCouldSeeIsNoPlaceForAFault) {
+  const auto command = NodeProcess::Start({"/bin/sh", {"-c", "echo text >\"$0\"", At("file")}, ""}).value();
+  command->WaitForEnd(-1);
+  EXPECT_EQ(RealSize("file"), 5U);
+  const std::vector<CallCount> counts = disk_->TakeCounts().value();
+  for (const CallCount& count : counts) EXPECT_NE(count.kind.operation, kClose);
+}
+
+TEST_F(DiskCallsTest, NotesThePathsThatProgramsLookAtAlthoughTheKernelKnewThem) {
+  std::filesystem::create_directory(At("a"));
+  EXPECT_EQ(Append("a/read", 1) + Append("a/unread", 1) + ReadByte("a/read"), 0);
+  ASSERT_TRUE(disk_->NotePaths().ok());
+  EXPECT_EQ(ReadByte("a/read"), 0);
+  EXPECT_EQ(ReadByte("missing"), ENOENT);
+  EXPECT_FALSE(std::filesystem::is_empty(At("a")));
+  const PathsSeen paths = disk_->TakePaths().value();
+  EXPECT_EQ(paths.looked_up, (std::set<std::string>{"a", "a/read", "missing"}));
+  EXPECT_EQ(paths.listed, std::set<std::string>{"a"});
 }
 
 TEST_F(DiskCallsTest, AFileStaysUnreadableUntilTheDiskIsHealed) {

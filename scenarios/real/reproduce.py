@@ -15,6 +15,7 @@ of date. --plans runs each stored plan until Holdfast finds its defect, also whe
 "same_cause_as" shares the row of that one. The order within a file is a part of the ids of causes, so new defects go at its end.
 
 Holdfast names a defect in a finding of its "system" (or "also_in") if a clause of "matches" holds, and none of "unless" does.
+For a user's own commands the list is "matches_commands"; with "no_script_can_guard", such a finding is only a warning.
 harness/campaign/findings/defect_match.h says what a clause can ask of the code, the facts and the plan.
 """
 import argparse

@@ -109,7 +109,8 @@ bool Resembles(const check::Violation& violation, const plan::Plan& plan, const 
     return std::any_of(clauses.begin(), clauses.end(),
                        [&](const nlohmann::json& clause) { return ClauseHolds(clause, violation, plan); });
   };
-  return any_holds("matches") && !any_holds("unless");
+  const bool is_drill = std::ranges::any_of(plan.steps(), &plan::Step::has_drill);
+  return any_holds(is_drill ? "matches_commands" : "matches") && !any_holds("unless");
 }
 
 }  // namespace holdfast::campaign

@@ -33,9 +33,10 @@ bool EpilogueHasRestored(const Finding& finding) {
 
 // Returns the name of the system in the tables of known defects, or nothing if they do not apply to the finding.
 std::string SystemInTables(const Finding& finding) {
-  // A mistake in a user's commands looks like many defects, and is far more likely.
   const Trial& trial = finding.minimal;
-  if (!trial.use().save().empty() || finding.result.violations().empty()) return "";
+  if (finding.result.violations().empty()) return "";
+  // Only the findings of drills, and only those with a code, have the facts that tell a tool from a script.
+  if (!trial.use().save().empty() && (!HasDrills(finding) || finding.result.violations(0).code().empty())) return "";
   return NameInTables(trial.system());
 }
 
@@ -111,9 +112,16 @@ std::vector<std::string> ResembledNames(const Finding& finding) {
   return names;
 }
 
+std::vector<std::string> UnguardedDefects(const Finding& finding) {
+  if (!HasDrills(finding)) return {};
+  const auto is_unguarded = [](const nlohmann::json& defect) { return defect.value("no_script_can_guard", false); };
+  return std::ranges::all_of(DefectsLike(finding, kKnownDefects), is_unguarded) ? ResembledDefects(finding, kKnownDefects)
+                                                                                : std::vector<std::string>();
+}
+
 std::vector<std::string> ReleasedResembledNames(const Finding& finding) {
   const std::string system = SystemInTables(finding);
-  if (system.empty()) return {};
+  if (system.empty() || HasDrills(finding)) return {};
   return ReleasedDefectNames(system, finding.minimal.plan(), finding.result.violations(0));
 }
 

@@ -97,7 +97,7 @@ TEST(FindingTextTest, KnownDefectsNameCodesAndFactsThatExist) {
   int clauses = 0;
   for (const nlohmann::json& table : nlohmann::json::parse(kKnownDefects)) {
     for (const nlohmann::json& defect : table) {
-      for (const char* list : {"matches", "unless"}) {
+      for (const char* list : {"matches", "matches_commands", "unless"}) {
         for (const nlohmann::json& clause : defect.value(list, nlohmann::json::array())) {
           ++clauses;
           ExpectValidClause(clause);

@@ -21,7 +21,7 @@ TrialReport EntryRunner::Run(const EntryTask& task) {
 
 run::Result EntryRunner::RunPlanOf(const EntryTask& task) {
   const plan::Plan& plan = task.plan();
-  const run::RunnerOptions options{.keep_timeline = true};
+  const run::RunnerOptions options{.keep_timeline = true, .keep_evidence = true};
   if (!task.shares_site()) return run::RunPlan(system_, plan, {.runner = options});
   if (site_ == nullptr) {
     absl::StatusOr<std::shared_ptr<DrillSite>> site = system_->MakeDrillSite(plan);

@@ -735,6 +735,8 @@ constexpr FactKind kFactKinds[] = {
     {"message", kText, "The line in which a user's command, or a restored server, says what went wrong."},
     {"fault", kText, "What a fault did to a user's command or repository."},
     {"place", kText, "The kind of operation on the repository that the fault struck.", /*identifies=*/true},
+    {"program_status", kNumber, "The highest exit status of the program that the fault struck. With 0, that program hid the failure."},
+    {"programs", kText, "The programs that have written to the repository."},
     {"log", kText, "The last line of the server's log, or how a user's command ended and what it printed."},
     {"signal", kNumber, "The signal that ended the process, or 0 if it exited.", /*identifies=*/true},
     {"ending", kText, "How the process ended."},

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -24,6 +25,7 @@ namespace {
 using plan::Drill;
 
 constexpr int64_t kShutdownMsMax = 30'000;
+constexpr uintmax_t kKeptBytesMax = 256 << 20;
 constexpr std::streamoff kLogBytesShown = 8'000;
 constexpr const char* kAsideSuffix = ".aside";
 constexpr const char* kOlderSuffix = ".older";
@@ -402,6 +404,30 @@ std::vector<std::string> DriverDrillSite::Remarks() const {
     remarks.push_back("the server did not listen at its usual port, since " + system_->reduced().front());
   }
   return remarks;
+}
+
+std::set<std::string> DriverDrillSite::Writers() const {
+  std::set<std::string> programs;
+  for (const auto& [action, counted] : counted_) {
+    for (const Drill::Call& call : counted.calls) {
+      if (plan::CanStrikeAt(Drill::FULL_DISK, call)) programs.insert(call.program());
+    }
+  }
+  return programs;
+}
+
+std::string DriverDrillSite::KeepEvidence() {
+  namespace fs = std::filesystem;
+  if (options_.open_evidence_parent < 0) return "";
+  // The archiver must not change the repository meanwhile, and no step follows a finding.
+  EndServers();
+  const std::string archive = system_->guard().directory() + "/backup.tar.gz";
+  std::string folder = absl::StrCat("/proc/self/fd/", options_.open_evidence_parent, "/evidence-XXXXXX");
+  std::error_code error;
+  const bool is_kept = repository_->Pack(archive).ok() && fs::file_size(archive, error) <= kKeptBytesMax &&
+                       mkdtemp(folder.data()) != nullptr && fs::copy_file(archive, folder + "/backup.tar.gz", error);
+  fs::remove(archive, error);
+  return is_kept ? (options_.evidence_parent / fs::path(folder).filename()).string() : "";
 }
 
 std::string DriverDrillSite::Logs() const {

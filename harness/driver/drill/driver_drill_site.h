@@ -47,6 +47,9 @@ class DriverDrillSite final : public DrillSite {
     process::disk::Model disk = process::disk::Model::kExt4;  // of the repository
     std::vector<std::string> choices = {};                    // of the recipe, as "NAME=value"
     Preparation preparation = {};
+    // The folder that takes the evidence of findings, and an open file of it, since the sandbox hides it. -1: none.
+    std::string evidence_parent = {};
+    int open_evidence_parent = -1;
   };
   // `folders` outlives the object.
   DriverDrillSite(std::unique_ptr<LiveSystem> system, Options options, const SharedFolders* folders);
@@ -83,6 +86,8 @@ class DriverDrillSite final : public DrillSite {
   absl::Status ReturnToState(uint32_t state) override;
   std::vector<check::FileChange> Changes() const override;
   std::vector<std::string> Remarks() const override;
+  std::set<std::string> Writers() const override;
+  std::string KeepEvidence() override;
   std::string Logs() const override;
   Secrets KnownSecrets() const override { return system_->user_backup()->secrets(); }
   std::string Stall() const override { return system_->stalls().Longest(); }

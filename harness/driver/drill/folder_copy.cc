@@ -145,9 +145,11 @@ std::vector<check::FileChange> FolderCopy::Changes(const fs::path& folder) const
   return changes;
 }
 
-std::vector<std::string> FolderCopy::Paths() const {
+std::vector<std::string> FolderCopy::IntactFiles(const fs::path& folder) const {
   std::vector<std::string> paths;
-  for (const auto& [path, entry] : entries_) paths.push_back(path);
+  for (const auto& [path, entry] : List(folder)) {
+    if (!S_ISDIR(entry.info.st_mode) && IsIntact(path, entry)) paths.push_back(path);
+  }
   return paths;
 }
 

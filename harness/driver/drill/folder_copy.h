@@ -33,7 +33,8 @@ class FolderCopy {
   absl::Status PutBack(const std::filesystem::path& folder, const std::filesystem::path& mount) const;
   // Returns how the folder differs from the copy. A folder itself is never changed, only added or removed.
   std::vector<check::FileChange> Changes(const std::filesystem::path& folder) const;
-  std::vector<std::string> Paths() const;
+  // Returns the paths of all but folders that are in the folder as they are in the copy.
+  std::vector<std::string> IntactFiles(const std::filesystem::path& folder) const;
 
  private:
   struct Entry {

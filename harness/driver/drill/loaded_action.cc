@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -78,11 +79,16 @@ CommandWatch::Options CountedOperations::WatchFor(Drill::Fault fault, const Dril
   return watch;
 }
 
-void CompleteStrike(Drill::Fault fault, const Drill& drill, CommandRun* command) {
-  if (!command->strike) return;
-  command->strike->fault = fault;
-  command->strike->action = drill.action();
-  if (drill.has_call()) command->strike->place = drill.call();
+void NoteStrike(const RepositoryFault& on_disk, const Drill& drill, const UserBackup& user, CommandRun* command) {
+  std::optional<Strike>& strike = command->strike;
+  if (strike && drill.has_call()) strike->place = drill.call();
+  if (on_disk.strike()) strike = on_disk.strike();
+  if (!strike) return;
+  strike->fault = on_disk.options().fault;
+  strike->action = on_disk.options().action;
+  const std::map<std::string, uint64_t> statuses = user.details().counts.value_or(OperationCounts()).statuses;
+  const bool was_killed = strike->fault == Drill::KILL || on_disk.has_cut_power();
+  if (!was_killed && statuses.contains(strike->program)) strike->program_status = statuses.at(strike->program);
 }
 
 std::vector<Drill::Call> WithSystemCalls(std::vector<Drill::Call> calls, const UserBackup& user) {
@@ -154,9 +160,9 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
     period->beside = *std::move(beside);
   }
   CommandRun& command = period->command = *std::move(run);
-  CompleteStrike(drill_.fault(), drill_, &command);
   if (command.succeeded && !command.strike && !fault.strike()) status = AfterSuccess(&fault, is_command, period);
-  if (fault.strike()) command.strike = fault.strike();
+  NoteStrike(fault, drill_, *system_.user_backup(), &command);
+  if (!is_command && command.strike) command.strike->program_status.reset();
   period->seen.has_crashed = fault.has_cut_power() || (drill_.fault() == Drill::CRASH && command.strike);
   return status.ok() ? Recover(period) : status;
 }

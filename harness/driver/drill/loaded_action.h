@@ -29,8 +29,8 @@ struct CountedOperations {
   CommandWatch::Options WatchFor(plan::Drill::Fault fault, const plan::Drill& drill, LiveSystem* system) const;
 };
 
-// Adds what the step knows to a strike of the watch, if the command has one.
-void CompleteStrike(plan::Drill::Fault fault, const plan::Drill& drill, CommandRun* command);
+// Gives the command the strike of its watch or of the disk, with all that is known of it. `user` has run the command.
+void NoteStrike(const RepositoryFault& on_disk, const plan::Drill& drill, const UserBackup& user, CommandRun* command);
 // Adds the kinds of system calls of the last command.
 std::vector<plan::Drill::Call> WithSystemCalls(std::vector<plan::Drill::Call> calls, const UserBackup& user);
 // Returns the ending of a command that runs while another one stands still, or nullopt if it seems to wait for that.

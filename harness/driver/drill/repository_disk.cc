@@ -12,8 +12,8 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "harness/driver/drill/folder_copy.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/sandbox/answered_calls.h"
 #include "harness/driver/sandbox/call_listener.h"
@@ -100,7 +100,8 @@ absl::Status RepositoryDisk::CopyPlaces(const std::string& store) {
     if (!copy.ok()) return copy.status();
     const std::string folder = FolderOfPlace(directory_, i);
     if (absl::Status put = copy->PutBack(folder, folder); !put.ok()) return put;
-    for (const std::string& path : copy->Paths()) unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
+    for (const std::string& path : copy->IntactFiles(folder)) unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
+    copies_.push_back(*copy);
   }
   return absl::OkStatus();
 }
@@ -160,6 +161,20 @@ absl::StatusOr<std::vector<plan::Drill::Call>> RepositoryDisk::TakeCalls() const
     if (unwritten_.contains(kind.shape)) calls.pop_back();
   }
   return calls;
+}
+
+absl::Status RepositoryDisk::Pack(const std::string& archive) const {
+  constexpr int64_t kPackMsMax = 60'000;
+  std::string left_out;  // The user's own files may hold secrets.
+  for (size_t i = 0; i < copies_.size(); ++i) {
+    for (const std::string& path : copies_[i].IntactFiles(FolderOfPlace(real_path(), i))) {
+      if (!absl::StrContains(path, '\n')) absl::StrAppend(&left_out, FolderOfPlace(".", i), "/", path, "\n");
+    }
+  }
+  return RunProgramWell({.binary = "tar",
+                         .arguments = {"-c", "-I", "gzip -1", "-f", archive, "--no-wildcards", "--anchored", "-X", "/dev/stdin", "-C", directory_, "."},
+                         .log_file = ""},
+                        left_out, kPackMsMax);
 }
 
 absl::Status RepositoryDisk::LosePower(uint64_t salt) const {

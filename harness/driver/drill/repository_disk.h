@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "harness/driver/drill/folder_copy.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/plan/plan.pb.h"
 #include "harness/process/mounted_disk.h"
@@ -49,6 +50,8 @@ class RepositoryDisk {
 
   // Returns the operations since the last call, as DrillSite::Period has them.
   absl::StatusOr<std::vector<plan::Drill::Call>> TakeCalls() const;
+  // Writes what commands have put on the disk to a .tar.gz. Copied files that they have only read are left out.
+  absl::Status Pack(const std::string& archive) const;
   // These two are those of the disk. REQUIRES: there is one, and no process uses it.
   absl::Status LosePower(uint64_t salt) const;
   absl::Status NotePaths() const;
@@ -66,6 +69,7 @@ class RepositoryDisk {
   const std::string here_;  // the working directory, which may lie in a place
   // The shapes of the copied files that no command has written since, such as the scripts. No fault waits for those.
   mutable std::set<std::string> unwritten_;
+  std::vector<FolderCopy> copies_;  // of the places
   std::unique_ptr<process::MountedDisk> disk_;
   std::string why_plain_;
   std::array<int, 2> listeners_ = {-1, -1};  // a socket: servers send theirs to the second end

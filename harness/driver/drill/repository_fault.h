@@ -46,6 +46,7 @@ class RepositoryFault {
   // Stops the command while `meanwhile` runs.
   void StandStill();
 
+  const Options& options() const { return options_; }
   const std::optional<Strike>& strike() const { return strike_; }
   bool has_cut_power() const { return has_cut_power_; }
 

@@ -49,7 +49,6 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
   if (!run.ok()) return run.status();
   DrillSite::Restored restored{.command = *std::move(run)};
   CommandRun& command = restored.command;
-  CompleteStrike(kind, drill, &command);
   for (const Description::Hazard& hazard : system_.description().hazards()) {
     if (!absl::StrContains(command.ending, hazard.complaint())) continue;
     absl::StrAppend(&command.ending, "; your data meets a known defect: ", hazard.warning());
@@ -137,7 +136,8 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
     status = StartServer(fault);
   }
   if (absl::IsDeadlineExceeded(status)) return status;
-  if (fault->strike()) command.strike = fault->strike();
+  NoteStrike(*fault, step_.drill(), *system_.user_backup(), &command);
+  if (!was_struck && fault->strike()) command.strike->program_status.reset();
   if (!status.ok() && !was_struck && fault->strike()) command.succeeded = false;
   if (!command.succeeded && (command.strike || !system_.nodes().IsUp(1))) return absl::OkStatus();
   // The look at the database must not meet the fault.

@@ -24,6 +24,12 @@ bool IsWithin(const fs::path& path, const fs::path& folder) {
   return std::mismatch(folder.begin(), folder.end(), path.begin(), path.end()).first == folder.end();
 }
 
+// A name such as "db" has the shape of a number.
+bool HasFixedName(const fs::path& path) {
+  const std::string name = path.filename();
+  return name == "db" || process::disk::ShapeOf(name) == name;
+}
+
 bool CanBeCopied(const fs::path& folder) {
   uintmax_t bytes = 0;
   size_t entries = 0;
@@ -60,12 +66,11 @@ WrittenFolders FoldersOf(const std::vector<fs::path>& files, const fs::path& her
     fs::path made = file;  // the highest one that the command has made
     while (!fs::is_directory(made.parent_path(), error)) made = made.parent_path();
     const fs::path existing = made.parent_path();
-    const std::string name = made.filename();
     if (IsWithin(existing, here) && can_be_copied(here)) {
       folders.reached.insert(here);
     } else if (can_be_copied(existing)) {
       folders.reached.insert(existing);
-    } else if (made != file && process::disk::ShapeOf(name) == name) {
+    } else if (made != file && HasFixedName(made)) {
       folders.reached.insert(made);
     } else {
       folders.unreached.insert(existing);

@@ -116,6 +116,11 @@ int CommandWatch::OnCall(const seccomp_notif& call) {
     case SYS_openat2:
       OnOpen(thread, file(0), argument[1]);
       return 0;
+    case SYS_exit_group: {
+      uint64_t& highest = statuses_[thread.Program()];
+      highest = std::max<uint64_t>(highest, argument[0] & 0xff);
+      return 0;
+    }
     case SYS_sendto:
     case SYS_write:
       return OnOutput(thread, {file(0), argument[2]});
@@ -220,6 +225,7 @@ void CommandWatch::SendCounts() const {
     if (kind.operation == "pipe" && piped_bytes_.at(kind.program) < kPipedBytesMin) continue;
     Send({"kind", kind.program, kind.operation, kind.shape, std::to_string(count)});
   }
+  for (const auto& [program, status] : statuses_) Send({"exited", program, std::to_string(status)});
   Send({"counted", std::to_string(counts_[kStep]), std::to_string(counts_[kLongWrite]),
         std::to_string(counts_[kShortWrite])});
 }

@@ -11,7 +11,7 @@
 //
 // The watch lives in the program holdfast-command, and sends packets to Holdfast, whose words end with NUL bytes. After
 // "hold" or "strike" it waits for one byte, which is '1' if that was done. It sends "struck PROGRAM FILE NUMBER" when its
-// fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT" and "counted STEPS LONG_WRITES SHORT_WRITES".
+// fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT", "exited PROGRAM STATUS" and "counted STEPS LONG_WRITES SHORT_WRITES".
 
 #ifndef HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_
 #define HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_
@@ -104,6 +104,7 @@ class CommandWatch {
   std::map<ino_t, std::string> connections_;
   std::map<std::string, uint32_t> connections_of_program_;
   std::map<std::string, uint64_t> piped_bytes_;  // by program
+  std::map<std::string, uint64_t> statuses_;     // the highest with which each program has exited
   uint64_t holds_ = 0;
   uint64_t next_hold_ = 0;  // as a count of steps
   bool has_struck_ = false;

@@ -229,13 +229,14 @@ UserCommand::Request UserCommand::Take(const std::string& packet) {
   if (what == "broken") health_ = absl::UnavailableError("a command can't be started: " + words[1]);
   // A plan is text, and so can't name other programs.
   if (what == "kind" && history::ReadableText(words[1]) == words[1]) {
-    plan::Drill::Call& kind = kinds_.emplace_back();
+    plan::Drill::Call& kind = counting_.kinds.emplace_back();
     kind.set_program(words[1]);
     kind.set_operation(words[2]);
     kind.set_shape(words[3]);
     kind.set_nth(number(4));
   }
-  if (what == "counted") counts_ = {number(1), number(2), number(3), std::move(kinds_)};
+  if (what == "exited") counting_.statuses[history::ReadableText(words[1])] = number(2);
+  if (what == "counted") counts_ = {number(1), number(2), number(3), counting_.kinds, counting_.statuses};
   return what == "hold" ? Request::kHold : what == "strike" ? Request::kStrike : Request::kNone;
 }
 

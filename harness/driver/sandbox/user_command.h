@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,7 @@ struct OperationCounts {
   uint64_t long_writes = 0;
   uint64_t short_writes = 0;
   std::vector<plan::Drill::Call> kinds = {};  // each with its count as `nth`
+  std::map<std::string, uint64_t> statuses = {};  // the highest with which each program has exited
 };
 
 // Where the fault of a watch has struck.
@@ -87,7 +89,7 @@ class UserCommand {
   std::optional<process::NodeProcess::End> end_;
   absl::Status health_;
   std::optional<WatchStrike> strike_;
-  std::vector<plan::Drill::Call> kinds_;
+  OperationCounts counting_;  // until the watch has sent all
   std::optional<OperationCounts> counts_;
 };
 

@@ -236,9 +236,9 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
       Step step = CalmStep(action);
       step.set_salt(salt);
       step.mutable_drill()->set_fault(Drill::POWER_AFTER);
-      add({step});
-      // The second backup may be of another type than the third.
-      if (action == Drill::BACKUP) entries.back().set_shared_steps(1);
+      const auto last = static_cast<uint32_t>(history_.size() - 1);
+      entries.push_back(EntryOf(action == Drill::BACKUP ? 1 : action == Drill::ARCHIVE ? first_part_ : last, ++rank, {step}));
+      // The first backup may be of another type than the second, and makes the folders of the repository.
       if (action == Drill::BACKUP && procedure_.is_durable) entries.push_back(EntryOf(0, rank + 1, {step}));
     }
   }

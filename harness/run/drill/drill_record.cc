@@ -152,6 +152,9 @@ void DrillRecord::NoteIdle(const std::string& reason) {
 void DrillRecord::Report(check::Violation violation) {
   if (has_stopped()) return;
   violation.facts.emplace_back("step", step());
+  if (const std::set<std::string> programs = site_->Writers(); !programs.empty()) {
+    violation.facts.emplace_back("programs", absl::StrJoin(programs, " "));
+  }
   Log("violation: " + violation.summary);
   *result_.add_violations() = ToRecord(violation);
 }
@@ -173,6 +176,7 @@ Result DrillRecord::Conclude() {
     result_.set_harness_error(std::string(status_.message()));
     result_.set_is_past_limit(absl::IsResourceExhausted(status_));
   }
+  if (options_->keep_evidence && result_.verdict() == Result::FAIL) result_.set_evidence(site_->KeepEvidence());
   return MaskedResult(std::move(result_), site_->KnownSecrets());
 }
 

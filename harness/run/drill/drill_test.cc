@@ -5,13 +5,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "harness/plan/generate/drill_plans.h"
 #include "harness/run/drill/drill_tally.h"
 
 namespace holdfast::run {
@@ -37,7 +37,6 @@ class ModelSite final : public DrillSite {
   bool hides_faults_of_save = false;
   bool hides_faults_of_restore = false;
   bool is_durable = false;
-  uint64_t elapsed_ms = 0;
   std::map<uint32_t, DatabaseState> backups;
 
   absl::Status Open() override {
@@ -53,7 +52,9 @@ class ModelSite final : public DrillSite {
   absl::Status KeepFiles() override { return absl::UnimplementedError("a pair has no forks"); }
   absl::Status ReturnToFiles(bool /*on_new_timeline*/) override { return KeepFiles(); }
   std::string WhyNot(Drill::Fault /*fault*/) const override { return ""; }
-  uint64_t ElapsedMs() const override { return elapsed_ms; }
+  absl::StatusOr<uint32_t> SaveState() override { return absl::UnimplementedError("it can't be reset"); }
+  absl::Status ReturnToState(uint32_t /*state*/) override { return SaveState().status(); }
+  std::vector<check::FileChange> Changes() const override { return {}; }
   std::vector<std::string> Remarks() const override { return {}; }
   std::string Logs() const override { return ""; }
 
@@ -75,9 +76,10 @@ class ModelSite final : public DrillSite {
     saved.seen.after = state_;
     if (drill.fault() != Drill::NO_FAULT) {
       saved.command = {.succeeded = hides_faults_of_save || drill.fault() == Drill::POWER_AFTER,
-                       .struck = "a fault struck"};
+                       .strike = Strike{.fault = drill.fault()}};
       backups[number].clear();
     }
+    saved.command.lines = {absl::StrCat(number)};
     after_save(&saved);
     return saved;
   }
@@ -87,7 +89,7 @@ class ModelSite final : public DrillSite {
     const Drill& drill = step.drill();
     Restored restored{.command = {.succeeded = true}, .state = backups.at(number), .has_started = true};
     if (drill.restore_fault() != Drill::NO_FAULT) {
-      restored.command = {.succeeded = hides_faults_of_restore, .struck = "a fault struck"};
+      restored.command = {.succeeded = hides_faults_of_restore, .strike = Strike{.fault = drill.restore_fault()}};
       restored.state->clear();
     }
     after_restore(number, server, &restored);
@@ -102,9 +104,18 @@ class ModelSite final : public DrillSite {
 class DrillTest : public testing::Test {
  protected:
   Result Run(const RunnerOptions& options = {}) {
-    plan::Capabilities system;
-    system.cluster_sizes = {1};
-    return RunDrill(plan::GenerateDrillPlan(1, 2, *plan::DrillFaultsNamed("default"), system), options, &site_);
+    plan::Plan plan;
+    const auto add = [&plan] { return plan.add_steps()->mutable_drill(); };
+    for (int i = 0; i < 3; ++i) add();
+    for (const Drill::Fault fault :
+         {Drill::KILL, Drill::FULL_DISK, Drill::CRASH, Drill::LAST_WRITE, Drill::CUT, Drill::IO_ERROR, Drill::PAUSE}) {
+      add()->set_fault(fault);
+    }
+    for (const Drill::Fault fault : {Drill::CUT, Drill::FULL_DISK, Drill::KILL, Drill::IO_ERROR, Drill::SERVER_DISK_FULL}) {
+      add()->set_restore_fault(fault);
+    }
+    add()->set_fault(Drill::POWER_AFTER);
+    return RunDrill(plan, options, &site_);
   }
   // Returns the code and the sentence of the violation.
   std::string Finding() {
@@ -129,13 +140,13 @@ class DrillTest : public testing::Test {
 TEST_F(DrillTest, RightCommandsHoldInEveryRowThatWasTested) {
   Result result = Run();
   ASSERT_EQ(result.verdict(), Result::PASS);
-  EXPECT_EQ(result.drill().objects(1).held(), 21U);
+  EXPECT_GE(result.drill().objects(1).held(), 8U);
   EXPECT_EQ(result.drill().objects(3).held(), 0U);
   EXPECT_EQ(result.drill().objects(3).why_not(), "outside the scope");
   for (const Situation situation :
        {Situation::kCrash, Situation::kCut, Situation::kKill, Situation::kFullDisk, Situation::kLastWrite,
         Situation::kIoError, Situation::kPause, Situation::kRestoreCut, Situation::kRestoreFullDisk,
-        Situation::kRestoreKill, Situation::kRestoreUnreadable}) {
+        Situation::kRestoreKill, Situation::kRestoreUnreadable, Situation::kRestoreServerFull}) {
     EXPECT_GE(RowOf(situation, result.mutable_drill())->reported(), 1U) << static_cast<int>(situation);
   }
 }
@@ -186,19 +197,35 @@ TEST_F(DrillTest, RowsThatAreMissingChangedOrTooManyAreShown) {
 
 TEST_F(DrillTest, ARestoreOfAnotherBackupIsNamed) {
   site_.after_restore = [this](uint32_t, DrillSite::Server, DrillSite::Restored* restored) {
-    restored->state = site_.backups.at(3);
+    restored->state = site_.backups.at(std::min<uint32_t>(3, site_.backups.size()));
   };
-  EXPECT_THAT(Finding(), HasSubstr("restore.too-new"));
+  EXPECT_THAT(Finding(), HasSubstr("restore.too-old"));
 }
 
-TEST_F(DrillTest, ACommandThatKeepsOnlyItsNewestBackupIsAskedOnlyForThat) {
-  site_.after_save = [](DrillSite::Period* saved) { saved->is_elsewhere = true; };
-  site_.after_restore = [this](uint32_t, DrillSite::Server, DrillSite::Restored* restored) {
-    restored->state = site_.backups.rbegin()->second;
+TEST_F(DrillTest, ACommandThatKeepsOnlyItsNewestBackupMustNotLoseThatWhenItFails) {
+  for (const bool overwrites : {false, true}) {
+    site_ = ModelSite();
+    uint32_t kept = 0;
+    site_.after_save = [&](DrillSite::Period* saved) {
+      saved->is_elsewhere = true;
+      if (saved->command.succeeded || overwrites) kept = site_.backups.rbegin()->first;
+    };
+    site_.after_restore = [&](uint32_t, DrillSite::Server, DrillSite::Restored* restored) {
+      restored->state = site_.backups.at(kept);
+    };
+    const Result result = Run();
+    EXPECT_EQ(result.violations().empty() ? "" : result.violations(0).code(), overwrites ? "backup.spoilt" : "");
+    EXPECT_THAT(RemarksOf(result), Contains(HasSubstr("only its newest backup")));
+  }
+}
+
+TEST_F(DrillTest, ABackupThatALaterOneSpoilsIsNamed) {
+  site_.after_save = [this](DrillSite::Period*) {
+    if (site_.backups.size() == 2) site_.backups[1].clear();
   };
-  const Result result = Run();
-  EXPECT_EQ(result.verdict(), Result::PASS);
-  EXPECT_THAT(RemarksOf(result), Contains(HasSubstr("only its newest backup")));
+  plan::Plan plan;
+  for (int i = 0; i < 2; ++i) plan.add_steps()->mutable_drill();
+  EXPECT_EQ(RunDrill(plan, {}, &site_).verdict(), Result::FAIL);
 }
 
 TEST_F(DrillTest, ASuccessUnderAFaultMustBeTrue) {
@@ -266,9 +293,9 @@ TEST_F(DrillTest, NoSingleFailureOfARestoreIsForgottenUnlessAFaultHasStruck) {
   for (int failing = 1; failing <= 10; ++failing) {
     site_ = ModelSite();
     site_.after_restore = [left = failing](uint32_t, DrillSite::Server, DrillSite::Restored* restored) mutable {
-      if (--left == 0) *restored = {.state = DatabaseState()};
+      if (!restored->command.strike && --left == 0) *restored = {.state = DatabaseState()};
     };
-    EXPECT_THAT(Finding(), HasSubstr("restore.command-fails")) << failing;
+    EXPECT_THAT(Finding(), HasSubstr("the restore command fails")) << failing;
   }
 }
 
@@ -295,15 +322,6 @@ TEST_F(DrillTest, ATransactionInDoubtMayHaveCommitted) {
 TEST_F(DrillTest, BackupsThatAllFailProveNothing) {
   site_.after_save = [](DrillSite::Period* saved) { saved->command.succeeded = false; };
   EXPECT_EQ(Finding(), "VACUOUS");
-}
-
-TEST_F(DrillTest, SlowCommandsGetAShortPlanThatStillHasFaults) {
-  site_.after_save = [this](DrillSite::Period*) { site_.elapsed_ms += 60'000; };
-  site_.after_restore = [this](uint32_t, DrillSite::Server, DrillSite::Restored*) { site_.elapsed_ms += 60'000; };
-  site_.hides_faults_of_restore = true;
-  const Result result = Run();
-  EXPECT_EQ(result.counters().snapshots_asked(), 3U);
-  EXPECT_EQ(result.verdict(), Result::FAIL);
 }
 
 TEST_F(DrillTest, APowerLossIsAFindingOnlyIfDurabilityIsPromised) {

@@ -90,6 +90,7 @@ std::string StrikeText(const Strike& strike) {
 check::Facts FactsOfStrike(const Strike& strike) {
   check::Facts facts = {{"kind", Drill::Fault_Name(strike.fault)}, {"fault", StrikeText(strike)}};
   if (strike.operation && strike.place) facts.emplace_back("place", plan::KindText(*strike.place));
+  if (strike.program_status) facts.emplace_back("program_status", *strike.program_status);
   return facts;
 }
 

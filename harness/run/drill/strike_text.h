@@ -13,7 +13,7 @@ namespace holdfast::run {
 // Returns a clause such as "pg_dump was killed at step 17 of the command", which can follow "after" and "although".
 std::string StrikeText(const Strike& strike);
 
-// Returns the facts "kind" and "fault", and "place" if the fault waited for a kind of operation on the repository.
+// Returns the facts "kind" and "fault", and "place" and "program_status" where they are known.
 check::Facts FactsOfStrike(const Strike& strike);
 
 }  // namespace holdfast::run

@@ -15,7 +15,28 @@
 
 namespace holdfast::run {
 
-class ModelRecipe final : public DrillSite {
+// All that a saved state has of the model.
+class ModelFiles {
+  friend class ModelRecipe;
+  struct Stored {
+    std::string name;
+    int moment = 0;
+    bool is_whole = true;
+    bool is_listed = true;
+
+    std::string Path() const { return is_listed ? name : "." + name; }
+  };
+
+  std::vector<Stored> stored_;
+  int transactions_ = 0;
+  int present_ = 0;
+  int archived_ = 0;
+  int kept_ = 0;
+  bool has_hole_ = false;
+  bool is_list_broken_ = false;
+};
+
+class ModelRecipe final : public DrillSite, private ModelFiles {
  public:
   enum class Flaw : uint8_t {
     kNone,
@@ -40,7 +61,6 @@ class ModelRecipe final : public DrillSite {
   std::vector<check::ObjectKind> Kinds() const override { return {{"row", "rows"}}; }
   std::string WhyNot(plan::Drill::Fault /*fault*/) const override { return ""; }
   absl::Status SetOriginalAside() override { return absl::OkStatus(); }
-  uint64_t ElapsedMs() const override { return 0; }
   std::vector<std::string> Remarks() const override { return {}; }
   std::string Logs() const override { return ""; }
 
@@ -49,8 +69,9 @@ class ModelRecipe final : public DrillSite {
     const Drill::Fault fault = drill.fault();
     const bool passes = fault == Drill::NO_FAULT || fault == Drill::POWER_AFTER || fault == Drill::PAUSE ||
                         fault == Drill::TWICE || fault == Drill::EXPIRY;
-    Period period{.command = {.succeeded = passes, .struck = fault == Drill::NO_FAULT ? "" : "a fault struck"},
-                  .seen = {.before = StateAt(present_), .earliest = 1, .latest = 1}};
+    Period period{.command = {.succeeded = passes}, .seen = {.before = StateAt(present_), .earliest = 1, .latest = 1}};
+    if (fault == Drill::NO_FAULT) period.calls = CallsOf(drill.action());
+    if (fault != Drill::NO_FAULT) period.command.strike = {.fault = fault};
     Commit(&period);
     if (drill.action() == Drill::BACKUP) {
       if (fault == Drill::EXPIRY) Expire(drill.keep(), true, &period.beside.emplace());
@@ -79,7 +100,8 @@ class ModelRecipe final : public DrillSite {
   }
 
   absl::StatusOr<Restored> Restore(const Target& target, Server server, const plan::Step& step) override {
-    if (step.drill().restore_fault() != Drill::NO_FAULT) return Restored{.command = {.struck = "a fault struck"}};
+    const Drill::Fault fault = step.drill().restore_fault();
+    if (fault != Drill::NO_FAULT) return Restored{.command = {.strike = Strike{.fault = fault}}};
     const auto base = std::find_if(stored_.rbegin(), stored_.rend(), [&](const Stored& one) {
       return target.kind == Drill::NAME ? one.name == target.text
                                         : one.is_listed || flaw_ == Flaw::kLatestTakesCutBackups;
@@ -89,7 +111,36 @@ class ModelRecipe final : public DrillSite {
     if (target.kind != Drill::NAME && procedure_.archives) moment = std::max(moment, archived_);
     if (target.kind == Drill::TIME && flaw_ != Flaw::kIgnoresTime) moment = std::stoi(target.text);
     if (server == Server::kSuccessor) present_ = moment;
-    return Restored{.command = {.succeeded = true}, .state = StateAt(moment), .has_started = true};
+    return Restored{.command = {.succeeded = true},
+                    .state = StateAt(moment),
+                    .has_started = true,
+                    .calls = CallsOf(Drill::RESTORE),
+                    .read = check::FilesRead{{base->Path()}, {"."}}};
+  }
+
+  absl::StatusOr<uint32_t> SaveState() override {
+    state_ = states_.size();
+    states_.push_back(*this);
+    return static_cast<uint32_t>(state_);
+  }
+  absl::Status ReturnToState(uint32_t state) override {
+    static_cast<ModelFiles&>(*this) = states_.at(state_ = state);
+    return absl::OkStatus();
+  }
+  std::vector<check::FileChange> Changes() const override {
+    using enum check::FileChange::Kind;
+    const std::vector<Stored>& before = states_.at(state_).stored_;
+    std::vector<check::FileChange> changes;
+    for (const Stored& one : stored_) {
+      const auto old = std::ranges::find(before, one.Path(), &Stored::Path);
+      const std::string content = absl::StrCat(one.moment, " ", static_cast<int>(one.is_whole));
+      if (old == before.end()) changes.push_back({kAdded, one.Path(), one.is_listed ? "b#" : ".b#", content});
+      if (old != before.end() && old->is_whole != one.is_whole) changes.push_back({kChanged, one.Path(), "b#", content});
+    }
+    for (const Stored& old : before) {
+      if (std::ranges::count(stored_, old.Path(), &Stored::Path) == 0) changes.push_back({kRemoved, old.Path()});
+    }
+    return changes;
   }
 
   absl::Status KeepFiles() override {
@@ -104,12 +155,20 @@ class ModelRecipe final : public DrillSite {
 
  private:
   using Drill = plan::Drill;
-  struct Stored {
-    std::string name;
-    int moment = 0;
-    bool is_whole = true;
-    bool is_listed = true;
-  };
+
+  static std::vector<Drill::Call> CallsOf(Drill::Action action) {
+    const auto call = [action](const char* operation, const char* shape) {
+      Drill::Call counted;
+      counted.set_program(Drill::Action_Name(action));
+      counted.set_operation(operation);
+      counted.set_shape(shape);
+      counted.set_nth(3);
+      return counted;
+    };
+    if (action == Drill::RESTORE) return {call("request", "1"), call("open", "b#"), call("append-elsewhere", "*")};
+    if (action == Drill::EXPIRE) return {call("unlink", "b#")};
+    return {call("request", "1"), call("append", ".b#"), call("rename", "b#")};
+  }
 
   static check::DatabaseState StateAt(int moment) { return {{{"row", "table t", "last"}, {absl::StrCat(moment)}}}; }
 
@@ -141,13 +200,8 @@ class ModelRecipe final : public DrillSite {
 
   const Flaw flaw_;
   const plan::BackupProcedure procedure_;
-  std::vector<Stored> stored_;
-  int transactions_ = 0;
-  int present_ = 0;
-  int archived_ = 0;
-  int kept_ = 0;
-  bool has_hole_ = false;
-  bool is_list_broken_ = false;
+  std::vector<ModelFiles> states_;
+  size_t state_ = 0;
 };
 
 }  // namespace holdfast::run

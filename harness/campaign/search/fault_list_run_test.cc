@@ -1,0 +1,130 @@
+// Property: the list finds each flaw of a recipe, with and without its short cuts, and goes on where it was stopped.
+
+#include "harness/campaign/search/fault_list_run.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "harness/campaign/output/backup_verdict.h"
+#include "harness/run/drill/testing/model_recipe.h"
+
+namespace holdfast::campaign {
+namespace {
+
+using RecipeFlaw = run::ModelRecipe::Flaw;
+
+class ModelRecipeSystem final : public System {
+ public:
+  ModelRecipeSystem(RecipeFlaw flaw, bool archives) : flaw_(flaw) {
+    capabilities_.cluster_sizes = {1};
+    capabilities_.abilities = {plan::Ability::kDrills};
+    capabilities_.settings = {{"FORMAT", {"a", "b"}}};
+    capabilities_.backup = {.is_durable = true,
+                            .is_recipe = true,
+                            .can_be_reset = true,
+                            .restores_latest = true,
+                            .restores_times = archives,
+                            .archives = archives,
+                            .lists = true,
+                            .expires = true,
+                            .has_timelines = archives};
+  }
+  const plan::Capabilities& capabilities() const override { return capabilities_; }
+  absl::StatusOr<std::unique_ptr<Cluster>> MakeCluster(const plan::Plan&, ClusterObserver*) override {
+    return absl::UnimplementedError("it has only drills");
+  }
+  absl::StatusOr<std::shared_ptr<DrillSite>> MakeDrillSite(const plan::Plan& /*plan*/) override {
+    return std::make_shared<run::ModelRecipe>(flaw_, capabilities_.backup);
+  }
+
+ private:
+  const RecipeFlaw flaw_;
+  plan::Capabilities capabilities_;
+};
+
+struct ListOfModel {
+  RecipeFlaw flaw = RecipeFlaw::kNone;
+  bool archives = true;
+  bool takes_short_cuts = true;
+  uint32_t parts = 1;
+  uint32_t part = 0;
+  ListProgress progress = {};
+  std::map<std::string, std::string> codes = {};  // by the name of the entry; empty if it has passed
+  uint64_t restores = 0;
+
+  void Run(size_t entries_max = SIZE_MAX) {
+    ModelRecipeSystem system(flaw, archives);
+    Options options{.system = &system, .pool = {.jobs = 2}};
+    options.takes_short_cuts = takes_short_cuts;
+    const auto done = [this](const ListedRun& ran) {
+      const run::Result& result = ran.report.result();
+      EXPECT_NE(result.verdict(), run::Result::BROKEN) << result.harness_error();
+      EXPECT_TRUE(codes.emplace(ran.name, result.violations().empty() ? "" : result.violations(0).code()).second) << ran.name;
+      restores += result.counters().restores_chaos();
+    };
+    EXPECT_EQ(RunFaultList(options, {.parts = parts, .part = part}, {done, [&] { return codes.size() < entries_max; }}, &progress), absl::OkStatus());
+  }
+};
+
+TEST(FaultListRunTest, ARightRecipeFinishesItsListWithFarFewerRestores) {
+  ListOfModel quick;
+  ListOfModel slow{.takes_short_cuts = false};
+  quick.Run();
+  slow.Run();
+  EXPECT_THAT(quick.codes, testing::Each(testing::Pair(testing::_, "")));
+  EXPECT_EQ(quick.codes, slow.codes);
+  EXPECT_TRUE(IsFinished(CountsOf(quick.progress)));
+  EXPECT_EQ(CountsOf(quick.progress).done(), quick.codes.size());
+  EXPECT_LT(quick.restores, slow.restores * 2 / 3);
+}
+
+TEST(FaultListRunTest, EachFlawFailsTheSameEntriesWithAndWithoutShortCuts) {
+  for (auto flaw = RecipeFlaw::kOffersCutBackups; flaw <= RecipeFlaw::kKillBreaksList; flaw = RecipeFlaw(static_cast<int>(flaw) + 1)) {
+    if (flaw == RecipeFlaw::kExpiryFails) continue;
+    const bool archives = flaw != RecipeFlaw::kLatestTakesCutBackups;
+    ListOfModel quick{.flaw = flaw, .archives = archives};
+    ListOfModel slow{.flaw = flaw, .archives = archives, .takes_short_cuts = false};
+    quick.Run();
+    slow.Run();
+    EXPECT_THAT(quick.codes, testing::Contains(testing::Pair(testing::_, testing::Ne("")))) << static_cast<int>(flaw);
+    EXPECT_EQ(quick.codes, slow.codes) << static_cast<int>(flaw);
+  }
+}
+
+TEST(FaultListRunTest, AListThatWasStoppedGoesOnAndRunsNoEntryTwice) {
+  ListOfModel whole;
+  ListOfModel parts;
+  whole.Run();
+  parts.Run(20);
+  EXPECT_THAT(ListText(CountsOf(parts.progress)), testing::StartsWith("20 of at least "));
+  for (size_t entries = 40; !IsFinished(CountsOf(parts.progress)) && entries < 1000; entries += 30) parts.Run(entries);
+  EXPECT_EQ(parts.codes, whole.codes);
+}
+
+TEST(FaultListRunTest, ShardsShareTheEntries) {
+  ListOfModel whole;
+  whole.Run();
+  std::map<std::string, std::string> joined;
+  for (uint32_t part = 0; part < 3; ++part) {
+    ListOfModel shard{.parts = 3, .part = part};
+    shard.Run();
+    EXPECT_LT(shard.codes.size(), whole.codes.size() / 2);
+    joined.merge(shard.codes);
+  }
+  EXPECT_EQ(joined, whole.codes);
+}
+
+TEST(FaultListRunTest, AListIsNotWholeIfItsHistoryFails) {
+  ListOfModel list{.flaw = RecipeFlaw::kPrintsNoName};
+  list.Run();
+  EXPECT_FALSE(CountsOf(list.progress).is_whole());
+}
+
+}  // namespace
+}  // namespace holdfast::campaign

@@ -1,0 +1,153 @@
+// Property: the list has each fault at the ends of each place, its plans are valid, and it is the same however the
+// operations were counted.
+
+#include "harness/plan/generate/fault_list.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "harness/plan/generate/drill_plans.h"
+#include "harness/plan/generate/fault_places.h"
+#include "harness/plan/validate.h"
+
+namespace holdfast::plan {
+namespace {
+
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+Drill::Call Counted(const char* program, const char* operation, const std::string& shape, uint64_t count,
+                    bool is_short = false) {
+  Drill::Call call;
+  call.set_program(program);
+  call.set_operation(operation);
+  call.set_shape(shape);
+  call.set_nth(count);
+  call.set_is_short(is_short);
+  return call;
+}
+
+std::vector<Drill::Call> CallsOfDump(uint64_t writes = 40) {
+  return {Counted("dump", "request", "1", 90),    Counted("dump", "pipe", "*", 700),
+          Counted("gzip", "create", "#.new", 1),  Counted("gzip", "append", "#.new", writes),
+          Counted("gzip", "append", "#.new", 1, true), Counted("gzip", "close", "#.new", 1),
+          Counted("mv", "rename", "#.gz", 1),     Counted("cat", "open", "#.gz", 1)};
+}
+
+// Returns the names of all entries of one set of choices, if each step makes these operations.
+std::vector<std::string> WholeList(const BackupProcedure& procedure, const std::vector<Drill::Call>& calls,
+                                   std::set<std::string>* places, uint32_t samples = 2) {
+  Capabilities system;
+  system.cluster_sizes = {1};
+  system.objects_max = 1;
+  system.abilities = {Ability::kDrills};
+  system.backup = procedure;
+  const FaultList list(procedure, samples);
+  std::vector<ListEntry> entries = list.FirstEntries();
+  std::vector<std::string> names;
+  for (size_t i = 0; i < entries.size(); ++i) {
+    const ListEntry entry = entries[i];
+    names.push_back(EntryText(entry));
+    Plan plan = EmptyDrillPlan(1, system);
+    list.AddSteps(entry, &plan);
+    EXPECT_EQ(Validate(plan, system, nullptr), absl::OkStatus()) << names.back();
+    if (!entry.counts()) continue;
+    CountedHistory counted;
+    for (int step = 0; step < entry.steps_size(); ++step) counted.calls[entry.shared_steps() + step] = calls;
+    for (int fault = Drill::Fault_MIN; fault <= Drill::Fault_MAX; ++fault) counted.possible.insert(Drill::Fault(fault));
+    const std::vector<ListEntry> more = list.EntriesAfter(entry, counted, places);
+    entries.insert(entries.end(), more.begin(), more.end());
+  }
+  return names;
+}
+
+std::vector<std::string> WholeList(const BackupProcedure& procedure, const std::vector<Drill::Call>& calls) {
+  std::set<std::string> places;
+  return WholeList(procedure, calls, &places);
+}
+
+TEST(FaultListTest, EachProgramAndEachOperationIsStruck) {
+  const std::vector<std::string> names = WholeList({}, CallsOfDump());
+  for (const char* entry :
+       {"KILL at dump request 1, 50 %", "KILL at dump pipe *, 50 %", "CUT at dump request 1, first",
+        "CUT at dump request 1, last", "LAST_WRITE at gzip append #.new, last", "FULL_DISK at gzip any-write #.new, first",
+        "IO_ERROR at gzip close #.new, last", "KILL after mv rename #.gz, last", "KILL at mv rename #.gz, first"}) {
+    EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP ", entry)));
+  }
+  EXPECT_THAT(names, Contains("step 3: RESTORE NAME IO_ERROR at cat open #.gz, last"));
+  EXPECT_THAT(names, Not(Contains(HasSubstr("close #.new, first"))));
+  EXPECT_THAT(names, Not(Contains(HasSubstr("POWER "))));
+  EXPECT_THAT(WholeList({.is_durable = true}, CallsOfDump()), Contains(HasSubstr("POWER after mv rename")));
+}
+
+TEST(FaultListTest, ItDoesNotDependOnTheOrderOrTheNumberOfOperations) {
+  constexpr BackupProcedure kRecipe = {.is_durable = true,
+                                       .is_recipe = true,
+                                       .restores_latest = true,
+                                       .restores_times = true,
+                                       .archives = true,
+                                       .expires = true,
+                                       .has_timelines = true};
+  std::vector<Drill::Call> other = CallsOfDump(43);
+  std::ranges::reverse(other);
+  other.push_back(Counted("gzip", "write", "#.new", 2));
+  const std::vector<std::string> names = WholeList(kRecipe, CallsOfDump());
+  EXPECT_EQ(names, WholeList(kRecipe, other));
+  EXPECT_EQ(std::set(names.begin(), names.end()).size(), names.size());
+  for (const char* situation : {"FAIL_OVER", "RETURN_TO_FILES", "RESTORE_AND_GO_ON TIME", "EXPIRE POWER_AFTER",
+                                "ARCHIVE FULL_DISK", "RESTORE LATEST EXPIRY", "SERVER_DISK_FULL"}) {
+    EXPECT_THAT(names, Contains(HasSubstr(situation)));
+  }
+}
+
+TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultOnceAndAllNewPlaces) {
+  std::vector<Drill::Call> calls = {Counted("a", "sync", "one", 1), Counted("a", "sync", "two", 1)};
+  std::set<std::string> places;
+  EXPECT_THAT(WholeList({}, calls, &places), Contains(HasSubstr("sync two")));
+  const std::vector<std::string> again = WholeList({}, calls, &places);
+  EXPECT_THAT(again, Contains(HasSubstr("sync one")));
+  EXPECT_THAT(again, Not(Contains(HasSubstr("sync two"))));
+  calls.push_back(Counted("a", "sync", "zero", 1));
+  EXPECT_THAT(WholeList({}, calls, &places), Contains(HasSubstr("sync zero")));
+}
+
+TEST(FaultListTest, SamplesLieBetweenTheEnds) {
+  std::set<std::string> places;
+  EXPECT_THAT(WholeList({}, {Counted("a", "sync", "file", 100)}, &places, 5), Contains(HasSubstr("sync file, 75 %")));
+}
+
+TEST(FaultListTest, EachValueOfEachChoiceIsInASet) {
+  Setting pinned;
+  pinned.set_name("C");
+  pinned.set_value("5");
+  std::vector<std::string> sets;
+  for (const auto& set : ChoiceSets({{"A", {"1", "2", "3"}}, {"B", {"x", "y"}}, {"C", {"4", "5", "6", "7"}}}, {pinned})) {
+    sets.emplace_back();
+    for (const Setting& setting : set) sets.back() += setting.value();
+  }
+  EXPECT_THAT(sets, ElementsAre("51x", "52y", "53x"));
+  EXPECT_EQ(ChoiceSets({}, {}).size(), 1U);
+}
+
+TEST(FaultPlacesTest, ManyFilesBecomeFewPatternsThatCountThemAll) {
+  std::vector<Drill::Call> calls = {Counted("tool", "sync", "#/info", 1)};
+  for (char name = 'a'; name <= 'z'; ++name) {
+    for (const char* ending : {".ibd", ".frm"}) {
+      calls.push_back(Counted("tool", "sync", absl::StrCat("#/data/", std::string(1, name), "/table", ending), 2));
+    }
+  }
+  std::vector<std::string> kinds;
+  for (const Drill::Call& kind : KindsOf("sync", calls)) kinds.push_back(absl::StrCat(kind.shape(), " ", kind.nth()));
+  EXPECT_THAT(kinds, ElementsAre("#/data/*/*.frm 52", "#/data/*/*.ibd 52", "#/info 1"));
+}
+
+}  // namespace
+}  // namespace holdfast::plan
