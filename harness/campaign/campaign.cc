@@ -26,7 +26,7 @@ constexpr std::chrono::seconds kSaveInterval(5);
 constexpr std::chrono::seconds kPublishInterval(60);
 // A change of the system may move the moment that a small plan hits upon; then other draws of its network hit it.
 constexpr uint64_t kRunsOfReplay = 21;
-constexpr char kRegressions[] = "regressions";  // in place of a profile
+constexpr char kRegressions[] = "regressions";   // in place of a profile
 constexpr char kFaultList[] = "list of faults";  // the same
 constexpr int kCausesMax = 300;
 constexpr int kNotesMax = 20;
@@ -92,7 +92,8 @@ absl::Status RunningCampaign::Resume() {
   spent_before_ms_ = state_.spent_ms();
   // A list that the duration has cut short gets as much time again.
   const bool is_cut_short = state_.has_list() && !IsFinished(state_.tally().list());
-  if (is_cut_short && TimeLeft() == std::chrono::milliseconds(0)) state_.mutable_list()->set_resumed_at_ms(spent_before_ms_);
+  if (is_cut_short && TimeLeft() == std::chrono::milliseconds(0))
+    state_.mutable_list()->set_resumed_at_ms(spent_before_ms_);
   judged_above_ = {state_.judged_above().begin(), state_.judged_above().end()};
   return Start();
 }
@@ -285,7 +286,8 @@ absl::Status RunningCampaign::RunNewPlans() {
   state_.clear_missed();
   // A campaign with planted bugs is not held to floors, since it ends where it finds them.
   if (!options_.settings.bugs().empty() || state_.tally().has_drill()) return broken_;
-  for (const std::string& floor : MissedFloors(*plan::ProfileSet::Named(options_.settings.profiles()), options_.system->capabilities(), state_.tally())) {
+  for (const std::string& floor : MissedFloors(*plan::ProfileSet::Named(options_.settings.profiles()),
+                                               options_.system->capabilities(), state_.tally())) {
     state_.add_missed(floor);
   }
   return broken_;
@@ -306,8 +308,9 @@ absl::Status RunningCampaign::RunList() {
       const std::string text = absl::StrCat("# ", ran.name, "\n", plan::PrintPlan(ran.trial.plan()));
       Note(std::string(WriteText(PathIn(options_.plan_folder, name), text).message()));
     }
-    TakeNewPlan({.profile = kFaultList, .number = state_.tally().list().done()}, ran.name,
-                absl::StrCat("the ", kFaultList, ", ", ran.name), [&ran] { return ran.trial; }, ran.report);
+    TakeNewPlan(
+        {.profile = kFaultList, .number = state_.tally().list().done()}, ran.name,
+        absl::StrCat("the ", kFaultList, ", ", ran.name), [&ran] { return ran.trial; }, ran.report);
   };
   const auto go_on = [&] {
     count();
@@ -343,9 +346,11 @@ void RunningCampaign::TakeReport(const RandomPlans& plans, uint64_t number, cons
     Note(std::string(WriteText(path, plan::PrintPlan(plans.TrialOf(number).plan())).message()));
   }
   const std::string& profile = plans.profiles().Of(number).name;
-  TakeNewPlan({.profile = profile, .number = number, .self_checked = plans.IsSelfChecked(number)}, absl::StrCat("plan ", number),
-              absl::StrCat("campaign with seed ", options_.settings.seed(), " and profile ", profile, ", plan ", number),
-              [&] { return plans.TrialOf(number); }, report);
+  TakeNewPlan(
+      {.profile = profile, .number = number, .self_checked = plans.IsSelfChecked(number)},
+      absl::StrCat("plan ", number),
+      absl::StrCat("campaign with seed ", options_.settings.seed(), " and profile ", profile, ", plan ", number),
+      [&] { return plans.TrialOf(number); }, report);
 }
 
 void RunningCampaign::TakeNewPlan(const JudgedPlan& judged, const std::string& name, const std::string& found_by,
@@ -358,14 +363,18 @@ void RunningCampaign::TakeNewPlan(const JudgedPlan& judged, const std::string& n
   }
   const std::string& profile = judged.profile;
   const std::vector<std::string> defects =
-      IsFailure(result) ? UnguardedDefects(AsFound(PendingOf(trial(), result, found_by, profile))) : std::vector<std::string>();
+      IsFailure(result) ? UnguardedDefects(AsFound(PendingOf(trial(), result, found_by, profile)))
+                        : std::vector<std::string>();
   if (!defects.empty()) {
     RemoveEvidenceOfRun(result);
     TrialReport warning = report;
     warning.mutable_result()->set_verdict(run::Result::PASS);
     warning.mutable_result()->clear_violations();
     for (const std::string& defect : defects) {
-      (*warning.mutable_result()->mutable_drill()->mutable_remarks())["warning: a fault has met a known defect that no script can guard against: " + defect] = 1;
+      (*warning.mutable_result()
+            ->mutable_drill()
+            ->mutable_remarks())["warning: a fault has met a known defect that no script can guard against: " +
+                                 defect] = 1;
     }
     return AddReport(judged, warning, state_.mutable_tally());
   }

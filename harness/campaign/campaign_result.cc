@@ -38,7 +38,8 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   if (unknown > 0) reasons.push_back(absl::StrCat(unknown, " plans could not be decided by a judge"));
   // Without a duration, only a failure can have kept the list from its end.
   const FaultList& list = state.tally().list();
-  if (list.done() < list.entries() && state.settings().duration_ms() == 0 && reasons.empty() && campaign.causes().empty()) {
+  if (list.done() < list.entries() && state.settings().duration_ms() == 0 && reasons.empty() &&
+      campaign.causes().empty()) {
     reasons.push_back(absl::StrCat(list.entries() - list.done(), " entries of the list of faults were not judged"));
   }
   const run::Counters& counters = state.tally().counters();
@@ -122,8 +123,10 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
         is_of_user ? "no backup was made, which is no finding: " : "the system could not do what plans asked: ", what,
         " (", times, " times)"));
   }
-  if (state.list().lacks_entries()) campaign.add_notes("the list of faults lacks entries, since a run without faults has failed");
-  if (tally.has_drill() && state.settings().plans() > 0) campaign.add_notes("only random plans were run, and not the list of faults");
+  if (state.list().lacks_entries())
+    campaign.add_notes("the list of faults lacks entries, since a run without faults has failed");
+  if (tally.has_drill() && state.settings().plans() > 0)
+    campaign.add_notes("only random plans were run, and not the list of faults");
   std::set<std::string> silent;
   for (const auto& [judge, plans] : tally.silent_judges()) {
     if (plans == tally.counters().plans()) silent.insert(judge);

@@ -14,7 +14,8 @@ uint64_t SeedOfShard(uint64_t seed, uint32_t shard, uint32_t count) {
 std::string RepeatCommand(const Settings& settings, uint64_t plans) {
   std::string command = absl::StrCat("holdfast run --seed=", settings.seed());
   if (plans > 0) absl::StrAppend(&command, " --plans=", plans);
-  if (plans == 0 && settings.duration_ms() > 0) absl::StrAppend(&command, " --duration=", (settings.duration_ms() + 999) / 1000, "s");
+  if (plans == 0 && settings.duration_ms() > 0)
+    absl::StrAppend(&command, " --duration=", (settings.duration_ms() + 999) / 1000, "s");
   if (settings.profiles() != "default") absl::StrAppend(&command, " --profile=", settings.profiles());
   if (settings.guided()) absl::StrAppend(&command, " --guided");
   if (settings.self_check_every() != kSelfCheckEvery) {

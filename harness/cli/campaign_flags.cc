@@ -153,7 +153,8 @@ void AddCampaignFlags(CLI::App* command, CampaignFlags* flags) {
   campaign::Settings* const settings = &flags->options.settings;
   command
       ->add_option_function<uint64_t>(
-          "--plans", [settings](uint64_t plans) { settings->set_plans(plans); }, "Stop after this many random plans; for backups, run these in place of the list of faults")
+          "--plans", [settings](uint64_t plans) { settings->set_plans(plans); },
+          "Stop after this many random plans; for backups, run these in place of the list of faults")
       ->check(CLI::Range(uint64_t{1}, kPlansMax));
   command->add_option("--duration", flags->duration, "Stop after this time: 90s, 5m, 8h")
       ->type_name("TIME")

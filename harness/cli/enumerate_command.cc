@@ -116,9 +116,11 @@ int EnumeratePlan(EnumerateFlags* flags) {
   points.points = PointsOf(*flags);
   flags->options.system = loaded->system.get();
   return TryPoints(flags, flags->plan_file, [&](const OnFinding& on_finding) {
-    return campaign::Enumerate(*plan, points, flags->options, [&](const campaign::Trial& trial, const run::Result& result) {
-      on_finding(trial, result, trial.has_crash_point() ? campaign::CrashPointText(trial.crash_point()) : "no crash point");
-    });
+    return campaign::Enumerate(
+        *plan, points, flags->options, [&](const campaign::Trial& trial, const run::Result& result) {
+          on_finding(trial, result,
+                     trial.has_crash_point() ? campaign::CrashPointText(trial.crash_point()) : "no crash point");
+        });
   });
 }
 
@@ -135,7 +137,8 @@ absl::StatusOr<campaign::EnumerationSummary> TryList(const campaign::Options& op
     summary.passed += is_new && !ran.has_missed && result.verdict() == run::Result::PASS ? 1 : 0;
     summary.vacuous += result.verdict() == run::Result::VACUOUS ? 1 : 0;
     summary.unknown += result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN ? 1 : 0;
-    if (result.verdict() == run::Result::BROKEN && (result.is_past_limit() || summary.tried == 0)) broken = campaign::ErrorOf(result);
+    if (result.verdict() == run::Result::BROKEN && (result.is_past_limit() || summary.tried == 0))
+      broken = campaign::ErrorOf(result);
     if (ran.has_missed) summary.not_struck.push_back(ran.name);
     if (!campaign::IsFailure(result)) return;
     ++summary.findings;
@@ -158,7 +161,8 @@ absl::Status PinChoices(const CLI::App& command, const plan::Capabilities& syste
   for (const std::string& pinned : flags->pinned) {
     const std::string name = pinned.substr(0, pinned.find('='));
     if (std::ranges::count(system.settings, name, &plan::ServerSetting::name) == 0 || name == pinned) {
-      return absl::InvalidArgumentError(absl::StrCat("--setting ", pinned, ": not NAME=VALUE of one of the recipe's choices"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("--setting ", pinned, ": not NAME=VALUE of one of the recipe's choices"));
     }
     const auto known = std::ranges::find(*choices, name, &plan::Setting::name);
     plan::Setting* const choice = known == choices->end() ? choices->Add() : &*known;
@@ -176,17 +180,20 @@ int EnumerateRecipe(const CLI::App& command, EnumerateFlags* flags) {
   const plan::Capabilities& capabilities = system->get()->capabilities();
   StoreSystem(flags->system, &flags->options.settings);
   if (absl::Status pinned = PinChoices(command, capabilities, flags); !pinned.ok()) return Fail(pinned);
-  campaign::ListScope scope{.samples = static_cast<uint32_t>(flags->samples), .parts = static_cast<uint32_t>(flags->points.every)};
+  campaign::ListScope scope{.samples = static_cast<uint32_t>(flags->samples),
+                            .parts = static_cast<uint32_t>(flags->points.every)};
   if (flags->fail) scope.faults = {Drill::FULL_DISK, Drill::LAST_WRITE, Drill::IO_ERROR};
   if (command.count("--kind") > 0 && flags->kind != "power-loss") scope.faults.insert(Drill::KILL);
-  if (command.count("--kind") > 0 && flags->kind != "process-death") scope.faults.insert({Drill::POWER, Drill::POWER_AFTER});
+  if (command.count("--kind") > 0 && flags->kind != "process-death")
+    scope.faults.insert({Drill::POWER, Drill::POWER_AFTER});
   if ((scope.faults.empty() || scope.faults.contains(Drill::POWER)) && !capabilities.backup.is_durable) {
     absl::PrintF("not tested: power loss, since the recipe is not durable; --durable tests it all the same\n");
   }
   flags->options.system = system->get();
   flags->options.repeats = 1;
   if (command.count("--plan-timeout") == 0) flags->options.pool.timeout_ms = kProcessTimeoutMs;
-  return TryPoints(flags, flags->system.recipe, [&](const OnFinding& on_finding) { return TryList(flags->options, scope, on_finding); });
+  return TryPoints(flags, flags->system.recipe,
+                   [&](const OnFinding& on_finding) { return TryList(flags->options, scope, on_finding); });
 }
 
 void AddRecipeFlags(CLI::App* command, EnumerateFlags* flags) {
@@ -215,9 +222,9 @@ void AddRecipeFlags(CLI::App* command, EnumerateFlags* flags) {
 
 void AddEnumerateCommand(CLI::App& app, int* exit_code) {
   const auto flags = std::make_shared<EnumerateFlags>();
-  CLI::App* command = app.add_subcommand(
-      "enumerate",
-      "Crash a node at every file-system mutation and probe of a small plan, or work through the list of faults of a recipe");
+  CLI::App* command = app.add_subcommand("enumerate",
+                                         "Crash a node at every file-system mutation and probe of a small plan, or "
+                                         "work through the list of faults of a recipe");
   command->add_option("PLAN", flags->plan_file, "A plan file");
   command->add_option("--node", flags->points.node, "Crash this node only");
   CLI::Option* kind = command->add_option("--kind", flags->kind, "How it crashes")

@@ -121,8 +121,9 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   campaign::Options* const options = &flags->campaign.options;
   options->settings.set_profiles("default");
   options->settings.set_self_check_every(campaign::kSelfCheckEvery);
-  CLI::App* command = app.add_subcommand(
-      "run", "Run random plans, or plans from files, and check the results; by default for one minute, or for backups to the end of their list of faults");
+  CLI::App* command = app.add_subcommand("run",
+                                         "Run random plans, or plans from files, and check the results; by default for "
+                                         "one minute, or for backups to the end of their list of faults");
   AddCampaignFlags(command, &flags->campaign);
   CLI::Option* out = AddOutOption(command, &flags->plans.directory);
   out->description(
@@ -132,8 +133,9 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
     command->get_option(name)->needs(out);
   }
   command->add_flag("--no-minimize", flags->keep_as_found, "Keep failing plans as they were found");
-  command->add_flag_callback("--no-short-cuts", [options] { options->takes_short_cuts = false; },
-                             "Give each entry of the list of faults a new server, and leave out no restore");
+  command->add_flag_callback(
+      "--no-short-cuts", [options] { options->takes_short_cuts = false; },
+      "Give each entry of the list of faults a new server, and leave out no restore");
   AddGuidedOption(command, &options->settings);
   command
       ->add_option_function<uint64_t>(
@@ -148,7 +150,10 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}));
   command->add_option("--coverage", flags->coverage_file, "Write what was covered to this file, as JSON")
       ->type_name("FILE");
-  command->add_option("--plans-to", options->plan_folder, "Write each random plan to this folder, as NUMBER.plan, and each entry of a list of faults as list-NUMBER.plan")
+  command
+      ->add_option("--plans-to", options->plan_folder,
+                   "Write each random plan to this folder, as NUMBER.plan, and each entry of a list of faults as "
+                   "list-NUMBER.plan")
       ->type_name("DIR")
       ->check(CLI::ExistingDirectory.description(""));
   command->add_flag("--profile-time", options->profile_time, "Say which share of the time RocksDB takes");

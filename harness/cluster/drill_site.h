@@ -26,10 +26,11 @@ namespace holdfast {
 // One run of a user's command.
 struct CommandRun {
   bool succeeded = false;
-  std::string ending = {};     // One line says which command it was, how it ended, and what it printed.
-  std::string complaint = {};  // the line of its output that most likely says what went wrong
+  std::string ending = {};            // One line says which command it was, how it ended, and what it printed.
+  std::string complaint = {};         // the line of its output that most likely says what went wrong
   std::optional<Strike> strike = {};  // nullopt: no fault has struck it
-  std::vector<std::string> lines = {};  // Its standard output, without empty lines. A pair's backup has its number here.
+  std::vector<std::string> lines =
+      {};  // Its standard output, without empty lines. A pair's backup has its number here.
   uint64_t took_ms = 0;
 };
 
@@ -92,7 +93,8 @@ class DrillSite {
     bool has_started = false;
     std::optional<CommandRun> expiry = {};      // of the fault EXPIRY
     std::vector<plan::Drill::Call> calls = {};  // as in Period
-    std::optional<check::FilesRead> read = {};  // Only a restore without a fault on a new server has it, after a saved state.
+    std::optional<check::FilesRead> read =
+        {};  // Only a restore without a fault on a new server has it, after a saved state.
   };
   // Only what the step says of the fault of a restore counts. A server that does not start because a fault struck its
   // recovery counts as a failure of the command.
@@ -100,7 +102,8 @@ class DrillSite {
 
   // Keeps an image of the original's files.
   virtual absl::Status KeepFiles() = 0;
-  // Kills the original, and starts it from that image, which is gone afterwards. REQUIRES: there is one.
+  // Kills the original, and starts it from that image. The files of the killed one are the image then. REQUIRES: there
+  // is one.
   virtual absl::Status ReturnToFiles(bool on_new_timeline) = 0;
 
   // Keeps the original, the repository and all other files as they are now, and returns a number for that state.

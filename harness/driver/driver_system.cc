@@ -167,7 +167,8 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
     if (!shared.ok()) return absl::InvalidArgumentError(absl::StrCat("--work-dir: ", shared.status().message()));
     if (!first.backup.load.empty()) first.work_parent = (*shared)->directory();
   }
-  absl::StatusOr<DriverDrillSite::Preparation> preparation = Preflight(first, *description, options.faults != plan::DrillFaults::kNone);
+  absl::StatusOr<DriverDrillSite::Preparation> preparation =
+      Preflight(first, *description, options.faults != plan::DrillFaults::kNone);
   if (!preparation.ok()) return preparation.status();
   for (const Description::Isolation& isolation : description->isolation()) {
     if (const auto promise = PromiseOf(isolation); !promise.ok()) return promise.status();

@@ -17,6 +17,7 @@ struct BackupProcedure {
   bool restores_latest = false;
   bool restores_times = false;
   bool restores_over_old = false;
+  bool restores_durably = false;
   bool archives = false;  // Restores of the latest state and of times replay the archived log.
   bool lists = false;
   bool expires = false;

@@ -54,9 +54,10 @@ bool IsSystemCall(const Drill::Call& call) {
 }
 
 bool Matches(const Drill::Call& pattern, const Drill::Call& counted) {
-  const bool has_operation = pattern.operation() == kAnyWriteCall
-                                 ? counted.operation() == "append" || counted.operation() == "write"
-                                 : counted.operation() == pattern.operation() && counted.is_short() == pattern.is_short();
+  const bool has_operation =
+      pattern.operation() == kAnyWriteCall
+          ? counted.operation() == "append" || counted.operation() == "write"
+          : counted.operation() == pattern.operation() && counted.is_short() == pattern.is_short();
   const std::string& shape = pattern.shape();
   return has_operation && (pattern.program() == "*" || pattern.program() == counted.program()) &&
          (shape == counted.shape() || fnmatch(shape.c_str(), counted.shape().c_str(), FNM_NOESCAPE) == 0);

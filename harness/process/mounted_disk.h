@@ -76,8 +76,8 @@ class MountedDisk {
   // processes are neither counted nor held, and nor are the kernel's own writes of mapped pages.
   // REQUIRES: Options::counts_calls.
   absl::StatusOr<std::vector<CallCount>> TakeCounts() const;
-  // The nth operation from now that matches the kind, counted from 1, is held before it has any effect. The trap springs
-  // once, and replaces one that has not sprung. A trap on reads or opens drops the kernel's cache first.
+  // The nth operation from now that matches the kind, counted from 1, is held before it has any effect. The trap
+  // springs once, and replaces one that has not sprung. A trap on reads or opens drops the kernel's cache first.
   // REQUIRES: no call is held, and the disk is neither frozen nor dead.
   absl::Status SetTrap(const CallKind& kind, uint64_t nth) const;
   // Never waits. Other operations go on while one is held, unless they need the kernel's lock of the same file or
@@ -91,7 +91,8 @@ class MountedDisk {
   // is killed.
   absl::Status Freeze() const { return Ask("freeze").status(); }
 
-  // Mounts the disk again, and notes from then on which paths programs look at. REQUIRES: no process uses the directory.
+  // Mounts the disk again, and notes from then on which paths programs look at. REQUIRES: no process uses the
+  // directory.
   absl::Status NotePaths() const { return Ask("note-paths").status(); }
   // Returns those paths, and ends the noting.
   absl::StatusOr<PathsSeen> TakePaths() const;

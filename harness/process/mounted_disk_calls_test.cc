@@ -130,11 +130,12 @@ TEST_F(DiskCallsTest, CountsEveryOperationByProgramAndShape) {
     ReadByte("8.dump");
     std::filesystem::remove_all(At("run 1\n"));
   }).join();
-  EXPECT_EQ(Counts(), (std::vector<std::string>{"1 mkdir run #\n", "2 create run #\n/#.tmp", "3 append run #\n/#.tmp", "4 close run #\n/#.tmp",
-                                                "1 short append run #\n/#.tmp", "1 write run #\n/#.tmp",
-                                                "1 sync run #\n/#.tmp", "1 truncate run #\n/#.tmp", "1 rename #.dump",
-                                                "1 link latest", "1 sync-directory .", "2 open #.dump", "2 read #.dump",
-                                                "1 unlink run #\n/#.tmp", "1 rmdir run #\n"}));
+  EXPECT_EQ(Counts(),
+            (std::vector<std::string>{"1 mkdir run #\n", "2 create run #\n/#.tmp", "3 append run #\n/#.tmp",
+                                      "4 close run #\n/#.tmp", "1 short append run #\n/#.tmp", "1 write run #\n/#.tmp",
+                                      "1 sync run #\n/#.tmp", "1 truncate run #\n/#.tmp", "1 rename #.dump",
+                                      "1 link latest", "1 sync-directory .", "2 open #.dump", "2 read #.dump",
+                                      "1 unlink run #\n/#.tmp", "1 rmdir run #\n"}));
   EXPECT_TRUE(Counts().empty());
 }
 
@@ -205,7 +206,9 @@ TEST_F(DiskCallsTest, AFailedCloseLosesTheLastBlockAndFailsTheNextSync) {
     EXPECT_TRUE(disk_->Release(CallFate::kIoError).ok());
     EXPECT_EQ(result.get(), EIO);
     EXPECT_EQ(std::filesystem::file_size(At(name)), 4096U);
-    const auto syncs = [&] { return syncs_whole_disk ? SyncWholeDisk(At("").c_str()) : With(name, O_RDONLY, fsync) == 0; };
+    const auto syncs = [&] {
+      return syncs_whole_disk ? SyncWholeDisk(At("").c_str()) : With(name, O_RDONLY, fsync) == 0;
+    };
     EXPECT_FALSE(syncs());
     EXPECT_TRUE(syncs());
   }

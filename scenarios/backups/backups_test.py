@@ -3,7 +3,7 @@
 
 Usage: backups_test.py HOLDFAST SYSTEM [--programs=DIR] [--duration=TIME] [--only=PATTERN]. It tries the cases of cases.py
 for one system. A right pair gets two short plans of a fixed seed, and a wrong one its written plan. With --duration both
-get random plans instead.
+get the list of faults and random plans instead.
 """
 import argparse
 import functools

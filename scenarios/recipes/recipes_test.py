@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Property: the recipes that ship pass without faults, and each mistake of mistakes.py is found.
+"""Property: the recipes that ship pass, and each mistake of mistakes.py is found.
 
 Usage: recipes_test.py HOLDFAST right|wrong [--programs=DIR] [--duration=TIME] [--only=PATTERN] [--system=NAME]. A right recipe
-gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get random plans instead.
+gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get the list of faults and then random plans
+instead, and a right one may meet only the defects that are known.
 """
 import argparse
 import functools
@@ -69,8 +70,8 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             (copy / file).write_text(text)
         command = [holdfast, "run", *flags, f"--recipe={copy}"]
         if not mistake:
-            limit = [f"--duration={duration}"] if duration else ["--plans=1", "--seed=1"]
-            expect_pass(run_once([*command, "--faults=none", *limit]), " held in [1-9]")
+            limit = [f"--duration={duration}", "--out=out", "--known=all"] if duration else ["--faults=none", "--plans=1", "--seed=1"]
+            expect_pass(run_once([*command, *limit]), " held in [1-9]")
         elif duration:
             expect_finding(run_once([*command, f"--duration={duration}", "--seed=1"]), mistake.finding, is_search=True)
         else:

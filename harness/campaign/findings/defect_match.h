@@ -12,8 +12,8 @@
 //   "steps": [WHOLE...]        the plan has these steps in this order: "procedure NAME", "power-loss" or "restore"
 //   "commands": [NAME...]      the plan's workloads can send each of these native commands
 //
-// A mistake in a user's commands looks like many defects, and is far more likely. So findings about those have a list of
-// their own in place of "matches", "matches_commands", whose clauses name the tool.
+// A mistake in a user's commands looks like many defects, and is far more likely. So findings about those have a list
+// of their own in place of "matches", "matches_commands", whose clauses name the tool.
 //
 // A PATTERN is a regular expression for a part of a value, and a WHOLE is one for all of it. They see the words of the
 // system and its driver, and never a summary or evidence.

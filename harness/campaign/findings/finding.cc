@@ -133,9 +133,11 @@ std::string ReadmeText(const Finding& finding, const std::string& folder) {
   if (!finding.shown.report.empty())
     text += "- `report.md`: the draft of a report, to which `defect.sh` can be attached\n";
   if (std::error_code error; fs::exists(finding.result.evidence(), error)) {
-    text += !finding.minimal.use().save().empty() ? "- `evidence/backup.tar.gz`: the repository as it was then, with all its data and without any masks\n" :
-        "- `evidence/`: what was really sent, and where there are any, the backup that was wrong and the content that "
-        "differs\n";
+    text += !finding.minimal.use().save().empty()
+                ? "- `evidence/backup.tar.gz`: the repository as it was then, with all its data and without any masks\n"
+                : "- `evidence/`: what was really sent, and where there are any, the backup that was wrong and the "
+                  "content that "
+                  "differs\n";
   }
   return text;
 }

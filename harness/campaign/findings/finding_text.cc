@@ -115,8 +115,9 @@ std::vector<std::string> ResembledNames(const Finding& finding) {
 std::vector<std::string> UnguardedDefects(const Finding& finding) {
   if (!HasDrills(finding)) return {};
   const auto is_unguarded = [](const nlohmann::json& defect) { return defect.value("no_script_can_guard", false); };
-  return std::ranges::all_of(DefectsLike(finding, kKnownDefects), is_unguarded) ? ResembledDefects(finding, kKnownDefects)
-                                                                                : std::vector<std::string>();
+  return std::ranges::all_of(DefectsLike(finding, kKnownDefects), is_unguarded)
+             ? ResembledDefects(finding, kKnownDefects)
+             : std::vector<std::string>();
 }
 
 std::vector<std::string> ReleasedResembledNames(const Finding& finding) {

@@ -62,8 +62,9 @@ Backups BackupsOf(const run::DrillTally& tally) {
   for (const run::DrillTally::Row& row : tally.situations()) struck += row.struck();
   if (struck > 0) absl::StrAppend(backups.mutable_times(), " Faults, expiries and forks of the history: ", struck, ".");
   if (tally.restores_saved() > 0) {
-    absl::StrAppend(backups.mutable_times(), " Restores that were left out, since an earlier one had read the same: ",
-                    tally.restores_saved(), ".");
+    absl::StrAppend(backups.mutable_times(),
+                    " Restores that were left out, since an earlier one had read the same: ", tally.restores_saved(),
+                    ".");
   }
   return backups;
 }
@@ -71,7 +72,8 @@ Backups BackupsOf(const run::DrillTally& tally) {
 bool IsFinished(const FaultList& list) { return list.is_whole() && list.done() == list.entries(); }
 
 std::string ListText(const FaultList& list) {
-  return absl::StrCat(list.done(), " of ", list.is_whole() ? "" : "at least ", list.entries(), " entries of the list of faults",
+  return absl::StrCat(list.done(), " of ", list.is_whole() ? "" : "at least ", list.entries(),
+                      " entries of the list of faults",
                       list.not_struck() > 0 ? absl::StrCat(" (", list.not_struck(), " did not strike)") : "");
 }
 

@@ -39,7 +39,8 @@ std::string Counted(int64_t count, const std::string& one, const std::string& ma
 }
 
 std::string PlansText(const Campaign& campaign) {
-  return campaign.backups().has_list() ? ListText(campaign.backups().list()) : Counted(campaign.plans(), "plan", "plans");
+  return campaign.backups().has_list() ? ListText(campaign.backups().list())
+                                       : Counted(campaign.plans(), "plan", "plans");
 }
 
 int64_t SumOfCounts(const Campaign& campaign, std::initializer_list<std::string_view> names) {

@@ -11,7 +11,8 @@ namespace holdfast::campaign {
 TrialReport EntryRunner::Run(const EntryTask& task) {
   TrialReport report;
   *report.mutable_result() = RunPlanOf(task);
-  const bool is_sound = report.result().verdict() != run::Result::BROKEN && drills_ != nullptr && site_->Stall().empty();
+  const bool is_sound =
+      report.result().verdict() != run::Result::BROKEN && drills_ != nullptr && site_->Stall().empty();
   report.set_retires_child(!is_sound);
   if (is_sound) return report;
   drills_.reset();
@@ -34,7 +35,8 @@ run::Result EntryRunner::RunPlanOf(const EntryTask& task) {
     site_ = *std::move(site);
     drills_ = std::make_unique<run::SharedDrills>(site_.get());
   }
-  run::Result result = drills_->Run(plan, options, {.steps = task.shared_steps(), .saves_restores = task.saves_restores()});
+  run::Result result =
+      drills_->Run(plan, options, {.steps = task.shared_steps(), .saves_restores = task.saves_restores()});
   return run::WithoutFalseBlame(std::move(result), site_->Stall());
 }
 

@@ -42,8 +42,8 @@ struct EnumerateOptions {
 
 struct EnumerationSummary {
   std::vector<TrialReport::Points> points;  // of the nodes that were asked for
-  std::vector<std::string> not_struck;  // in words
-  uint64_t total = 0;                   // runs that are made of these
+  std::vector<std::string> not_struck;      // in words
+  uint64_t total = 0;                       // runs that are made of these
   uint64_t tried = 0;
   uint64_t struck = 0;
   uint64_t passed = 0;

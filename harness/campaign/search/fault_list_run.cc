@@ -36,7 +36,8 @@ std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const run::Result
 // The entries of one set of choices, which share their children.
 class ChoiceSetRun {
  public:
-  ChoiceSetRun(const Options& options, const ListScope& scope, std::vector<plan::Setting> choices, ListProgress* progress)
+  ChoiceSetRun(const Options& options, const ListScope& scope, std::vector<plan::Setting> choices,
+               ListProgress* progress)
       : options_(options),
         scope_(scope),
         choices_(std::move(choices)),
@@ -58,25 +59,28 @@ class ChoiceSetRun {
       watcher.done(Take(static_cast<int>(index), std::move(report)));
       is_stopped = !watcher.go_on();
     };
-    return RunMany(options_.pool, {.next = [this] { return Next(); },
-                                   .run = nullptr,
-                                   .done = done,
-                                   .go_on = [&] { return !is_stopped && watcher.go_on(); },
-                                   .input = [this](uint64_t index) { return TaskOf(static_cast<int>(index)).SerializeAsString(); },
-                                   .run_input = run_input});
+    return RunMany(options_.pool,
+                   {.next = [this] { return Next(); },
+                    .run = nullptr,
+                    .done = done,
+                    .go_on = [&] { return !is_stopped && watcher.go_on(); },
+                    .input = [this](uint64_t index) { return TaskOf(static_cast<int>(index)).SerializeAsString(); },
+                    .run_input = run_input});
   }
 
  private:
   bool IsWanted(const plan::ListEntry& entry) const {
     return scope_.faults.empty() || std::ranges::any_of(entry.steps(), [this](const plan::Step& step) {
-             return scope_.faults.contains(step.drill().fault()) || scope_.faults.contains(step.drill().restore_fault());
+             return scope_.faults.contains(step.drill().fault()) ||
+                    scope_.faults.contains(step.drill().restore_fault());
            });
   }
 
   void Add(const std::vector<plan::ListEntry>& entries) {
     uint32_t number = 0;
     for (const plan::ListEntry& entry : entries) {
-      if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part)) *progress_.add_entries() = entry;
+      if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part))
+        *progress_.add_entries() = entry;
     }
   }
 
@@ -136,7 +140,8 @@ class ChoiceSetRun {
     plan::Drill* const drill = entry->mutable_steps(0)->mutable_drill();
     const uint32_t tries = ++tries_[index];
     if (!drill->has_call() || tries == kTriesMax) return false;
-    const uint64_t count = std::min(plan::CountOf(drill->call(), CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
+    const uint64_t count =
+        std::min(plan::CountOf(drill->call(), CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
     const uint64_t margin = tries == 1 ? 0 : 1 + count * (tries - 2) / 10;
     if (count > 0) drill->mutable_call()->set_nth(count > margin ? count - margin : 1);
     return count > 0 || tries == 1;
@@ -145,9 +150,12 @@ class ChoiceSetRun {
   void AddEntriesAfter(const plan::ListEntry& counting, const run::Result& result) {
     plan::CountedHistory counted;
     std::map<uint32_t, std::vector<plan::Drill::Call>> calls = CallsByStep(result);
-    const uint64_t sound_steps = result.verdict() == run::Result::VACUOUS ? 0 : result.counters().steps() - (IsFailure(result) ? 1 : 0);
-    for (uint32_t step = counting.shared_steps(); step < sound_steps; ++step) counted.calls[step] = std::move(calls[step]);
-    for (const uint32_t fault : result.drill().possible_faults()) counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
+    const uint64_t sound_steps =
+        result.verdict() == run::Result::VACUOUS ? 0 : result.counters().steps() - (IsFailure(result) ? 1 : 0);
+    for (uint32_t step = counting.shared_steps(); step < sound_steps; ++step)
+      counted.calls[step] = std::move(calls[step]);
+    for (const uint32_t fault : result.drill().possible_faults())
+      counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
     std::set<std::string> places(progress_.places().begin(), progress_.places().end());
     Add(list_.EntriesAfter(counting, counted, &places));
     *progress_.mutable_places() = {places.begin(), places.end()};
@@ -170,17 +178,19 @@ absl::Status RunFaultList(const Options& options, const ListScope& scope, const 
   const plan::Capabilities& system = options.system->capabilities();
   const auto& pinned = options.settings.pinned();
   // The settings of a server are not among the choices of a pair.
-  const std::vector<std::vector<plan::Setting>> sets =
-      plan::ChoiceSets(system.backup.is_recipe ? system.settings : std::vector<plan::ServerSetting>(), {pinned.begin(), pinned.end()});
+  const std::vector<std::vector<plan::Setting>> sets = plan::ChoiceSets(
+      system.backup.is_recipe ? system.settings : std::vector<plan::ServerSetting>(), {pinned.begin(), pinned.end()});
   progress->set_choice_sets(static_cast<uint32_t>(sets.size()));
   while (progress->choice_set() < sets.size()) {
-    if (absl::Status ran = ChoiceSetRun(options, scope, sets[progress->choice_set()], progress).Run(watcher); !ran.ok()) return ran;
+    if (absl::Status ran = ChoiceSetRun(options, scope, sets[progress->choice_set()], progress).Run(watcher); !ran.ok())
+      return ran;
     if (progress->choice_set() + 1 == sets.size() || !watcher.go_on()) break;
     FaultList* const earlier = progress->mutable_earlier();
     earlier->set_entries(earlier->entries() + progress->entries_size());
     earlier->set_done(earlier->done() + progress->done_size());
     for (int i = 0; i < progress->entries_size(); ++i) {
-      if (progress->entries(i).counts() && std::ranges::count(progress->done(), i) == 0) progress->set_lacks_entries(true);
+      if (progress->entries(i).counts() && std::ranges::count(progress->done(), i) == 0)
+        progress->set_lacks_entries(true);
     }
     progress->clear_entries();
     progress->clear_done();
@@ -193,8 +203,11 @@ FaultList CountsOf(const ListProgress& progress) {
   FaultList counts = progress.earlier();
   counts.set_entries(counts.entries() + progress.entries_size());
   counts.set_done(counts.done() + progress.done_size());
-  const auto counts_entries = [&progress](uint32_t index) { return progress.entries(static_cast<int>(index)).counts(); };
-  counts.set_is_whole(!progress.lacks_entries() && progress.choice_set() + 1 >= progress.choice_sets() && !progress.entries().empty() &&
+  const auto counts_entries = [&progress](uint32_t index) {
+    return progress.entries(static_cast<int>(index)).counts();
+  };
+  counts.set_is_whole(!progress.lacks_entries() && progress.choice_set() + 1 >= progress.choice_sets() &&
+                      !progress.entries().empty() &&
                       std::ranges::count_if(progress.entries(), &plan::ListEntry::counts) ==
                           std::ranges::count_if(progress.done(), counts_entries));
   return counts;

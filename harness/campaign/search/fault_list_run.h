@@ -1,4 +1,5 @@
-// Works through the list of faults of a backup procedure (plan/generate/fault_list.h), one set of choices after the other.
+// Works through the list of faults of a backup procedure (plan/generate/fault_list.h), one set of choices after the
+// other.
 //
 // Each entry is a small plan of its own, which a finding replays from the start. The short cuts only make it cheap: a
 // child keeps its server and goes back to saved states (run/drill/drill.h), and leaves out restores whose result it
@@ -23,7 +24,7 @@ namespace holdfast::campaign {
 
 // Which part of the list is wanted.
 struct ListScope {
-  uint32_t samples = 2;                     // as in plan::FaultList
+  uint32_t samples = 2;                      // as in plan::FaultList
   std::set<plan::Drill::Fault> faults = {};  // Not empty: only entries with one of these.
   // Of every so many entries one is wanted, the first of them being `part`. Those that count are always run.
   uint32_t parts = 1;

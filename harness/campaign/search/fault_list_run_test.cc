@@ -65,10 +65,13 @@ struct ListOfModel {
     const auto done = [this](const ListedRun& ran) {
       const run::Result& result = ran.report.result();
       EXPECT_NE(result.verdict(), run::Result::BROKEN) << result.harness_error();
-      EXPECT_TRUE(codes.emplace(ran.name, result.violations().empty() ? "" : result.violations(0).code()).second) << ran.name;
+      EXPECT_TRUE(codes.emplace(ran.name, result.violations().empty() ? "" : result.violations(0).code()).second)
+          << ran.name;
       restores += result.counters().restores_chaos();
     };
-    EXPECT_EQ(RunFaultList(options, {.parts = parts, .part = part}, {done, [&] { return codes.size() < entries_max; }}, &progress), absl::OkStatus());
+    EXPECT_EQ(RunFaultList(options, {.parts = parts, .part = part}, {done, [&] { return codes.size() < entries_max; }},
+                           &progress),
+              absl::OkStatus());
   }
 };
 
@@ -77,7 +80,7 @@ TEST(FaultListRunTest, ARightRecipeFinishesItsListWithFarFewerRestores) {
   ListOfModel slow{.takes_short_cuts = false};
   quick.Run();
   slow.Run();
-  EXPECT_THAT(quick.codes, testing::Each(testing::Pair(testing::_, "")));
+  for (const auto& [name, code] : quick.codes) EXPECT_EQ(code, "") << name;
   EXPECT_EQ(quick.codes, slow.codes);
   EXPECT_TRUE(IsFinished(CountsOf(quick.progress)));
   EXPECT_EQ(CountsOf(quick.progress).done(), quick.codes.size());
@@ -85,7 +88,8 @@ TEST(FaultListRunTest, ARightRecipeFinishesItsListWithFarFewerRestores) {
 }
 
 TEST(FaultListRunTest, EachFlawFailsTheSameEntriesWithAndWithoutShortCuts) {
-  for (auto flaw = RecipeFlaw::kOffersCutBackups; flaw <= RecipeFlaw::kKillBreaksList; flaw = RecipeFlaw(static_cast<int>(flaw) + 1)) {
+  for (auto flaw = RecipeFlaw::kOffersCutBackups; flaw <= RecipeFlaw::kKillBreaksList;
+       flaw = RecipeFlaw(static_cast<int>(flaw) + 1)) {
     if (flaw == RecipeFlaw::kExpiryFails) continue;
     const bool archives = flaw != RecipeFlaw::kLatestTakesCutBackups;
     ListOfModel quick{.flaw = flaw, .archives = archives};

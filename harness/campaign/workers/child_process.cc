@@ -136,7 +136,8 @@ void ChildProcess::Ask(const std::string& request) {
   error_head_.clear();
   error_tail_.clear();
   const uint64_t size = request.size();
-  if (!SendAll(socket_, reinterpret_cast<const char*>(&size), sizeof size) || !SendAll(socket_, request.data(), size)) gone_ = true;
+  if (!SendAll(socket_, reinterpret_cast<const char*>(&size), sizeof size) || !SendAll(socket_, request.data(), size))
+    gone_ = true;
 }
 
 void ChildProcess::Read() {

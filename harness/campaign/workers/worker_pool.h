@@ -39,8 +39,8 @@ struct Runs {
   std::function<void(uint64_t number, TrialReport report)> done;
   // Asked several times a second; may be empty. No: all children are killed, and what they were at is forgotten.
   std::function<bool()> go_on = nullptr;
-  // These two are for runs that earlier ones give rise to, and that a child therefore does not know. `input` describes a
-  // run, and `run_input` takes the place of `run`. `next` is then asked again after each report.
+  // These two are for runs that earlier ones give rise to, and that a child therefore does not know. `input` describes
+  // a run, and `run_input` takes the place of `run`. `next` is then asked again after each report.
   std::function<std::string(uint64_t number)> input = nullptr;
   std::function<TrialReport(const std::string& input)> run_input = nullptr;
 };

@@ -71,6 +71,7 @@ std::vector<RepositoryModel::Backup> RepositoryModel::Restorable() const {
 
 std::vector<RepositoryModel::Mark> RepositoryModel::Reachable() const {
   std::vector<Mark> reachable;
+  if (is_on_older_timeline_) return reachable;
   std::ranges::copy_if(marks_, std::back_inserter(reachable), [this](const Mark& mark) {
     return std::ranges::any_of(backups_, [&mark](const Backup& base) {
       return base.is_promised && !base.is_abandoned && base.period < mark.period;
@@ -80,7 +81,7 @@ std::vector<RepositoryModel::Mark> RepositoryModel::Reachable() const {
 }
 
 std::optional<uint32_t> RepositoryModel::LatestFrom() const {
-  return latest_from_ > 0 && is_latest_known_ ? std::optional(latest_from_) : std::nullopt;
+  return latest_from_ > 0 && is_latest_known_ && !is_on_older_timeline_ ? std::optional(latest_from_) : std::nullopt;
 }
 
 bool RepositoryModel::IsNewestAbandoned(uint32_t period) const {

@@ -52,6 +52,8 @@ class RepositoryModel {
   void OnUnseenChanges() { is_latest_known_ = is_latest_known_ && !has_archive_; }
   // The history goes on from the end of this period. Later ones are abandoned.
   void OnFork(uint32_t period);
+  // The server goes on although the archive has a newer timeline. A replay follows that one, so none is owed any more.
+  void OnOlderTimeline() { is_on_older_timeline_ = has_archive_; }
 
   // These return what has to restore, the oldest first.
   std::vector<Backup> Restorable() const;
@@ -67,6 +69,7 @@ class RepositoryModel {
   std::vector<Mark> marks_;
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded
   bool is_latest_known_ = true;
+  bool is_on_older_timeline_ = false;
 };
 
 }  // namespace holdfast::check

@@ -72,10 +72,12 @@ absl::Status DriverDrillSite::Populate() {
   const bool has_faults = options_.faults != plan::DrillFaults::kNone;
   std::vector<std::string> places = options_.commands.sandbox.value_or(SandboxOptions()).repositories;
   if (has_faults) places.insert(places.end(), preparation.folders.reached.begin(), preparation.folders.reached.end());
-  auto repository = RepositoryDisk::Open(system_.get(), has_faults ? std::optional(options_.disk) : std::nullopt, places);
+  auto repository =
+      RepositoryDisk::Open(system_.get(), has_faults ? std::optional(options_.disk) : std::nullopt, places);
   if (!repository.ok()) return repository.status();
   repository_ = *std::move(repository);
-  commands_ = std::make_unique<ProcedureCommands>(system_.get(), options_.commands, repository_->Folders(), options_.choices);
+  commands_ =
+      std::make_unique<ProcedureCommands>(system_.get(), options_.commands, repository_->Folders(), options_.choices);
   if (procedure_.can_be_reset) states_.emplace(system_.get(), repository_.get(), &commands_->own_names(), kAsideSuffix);
   for (const Description::Hazard& hazard : system_->description().hazards()) {
     if (std::ranges::count(preparation.hazards, hazard.name()) == 0) continue;
@@ -150,7 +152,8 @@ std::string DriverDrillSite::WhyNot(Drill::Fault fault) const {
 std::string DriverDrillSite::WhyImpossible(Drill::Fault fault) const {
   const bool is_power_loss = fault == Drill::POWER || fault == Drill::POWER_AFTER;
   if (is_power_loss && !has_notifier_) return "sync() can't be caught without a seccomp notifier";
-  if (const std::set<std::string>& unreached = options_.preparation.folders.unreached; is_power_loss && !unreached.empty()) {
+  if (const std::set<std::string>& unreached = options_.preparation.folders.unreached;
+      is_power_loss && !unreached.empty()) {
     return absl::StrCat("no power loss reaches your files in ", history::ReadableText(absl::StrJoin(unreached, ", ")),
                         "; name their folder with --repository");
   }
@@ -175,7 +178,8 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   if (!procedure_.is_durable && repository_->disk() != nullptr) status = repository_->disk()->Sync();
   const std::optional<SandboxOptions>& sandbox = options_.commands.sandbox;
   if (!procedure_.is_recipe && (!sandbox || !sandbox->writable.empty())) folders_->AwaitTurn();
-  LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action], procedure_.archives && procedure_.has_timelines},
+  LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action],
+                    procedure_.archives && procedure_.has_timelines},
                    backup, possible);
   if (status.ok()) status = run.Run(&period);
   if (!status.ok()) return status;
@@ -289,7 +293,8 @@ absl::StatusOr<uint32_t> DriverDrillSite::SaveState() {
 
 absl::Status DriverDrillSite::ReturnToState(uint32_t state) {
   EndServers();
-  absl::Status status = std::exchange(is_aside_, true) ? absl::OkStatus() : ExchangeFiles(&system_->nodes(), kAsideSuffix);
+  absl::Status status =
+      std::exchange(is_aside_, true) ? absl::OkStatus() : ExchangeFiles(&system_->nodes(), kAsideSuffix);
   if (status.ok()) status = states_->Return(state);
   state_ = state;
   is_as_saved_ = true;
@@ -317,19 +322,16 @@ absl::StatusOr<DrillSite::Restored> DriverDrillSite::Restore(const Target& targe
                                                              const plan::Step& step) {
   system_->set_goes_on(server == Server::kSuccessor);
   const Drill::Fault fault = step.drill().restore_fault();
-  const bool fills_server = fault == Drill::SERVER_DISK_FULL && repository_->disk() != nullptr;
-  const bool keeps_server = has_restored_server_ && !fills_server && (server == Server::kAsItIs || server == Server::kFilled);
-  const bool notes_paths = state_ && !keeps_server && fault == Drill::NO_FAULT && repository_->disk() != nullptr;
+  const bool needs_server_disk =
+      (fault == Drill::SERVER_DISK_FULL || fault == Drill::POWER_AFTER) && repository_->disk() != nullptr;
+  const bool is_plain = fault == Drill::NO_FAULT && repository_->disk() != nullptr;
+  const bool keeps_server = has_restored_server_ && !needs_server_disk && (is_plain || server_disk_ == nullptr) &&
+                            (server == Server::kAsItIs || server == Server::kFilled);
+  const bool notes_paths = state_ && !keeps_server && is_plain;
   absl::Status status = !keeps_server               ? MakeNewServer(server, notes_paths)
                         : server == Server::kFilled ? RollMachineBack()
                                                     : absl::OkStatus();
-  if (status.ok() && fills_server) status = MountServerDisk();
-  // Only a restore on such a disk shows how much a restore writes there.
-  if (status.ok() && fills_server && !counted_restores_[target.kind].server_appends && step.drill().at_permille() > 0) {
-    status = RunRestore(target, {}).status();
-    if (status.ok()) status = MakeNewServer(server, /*notes_paths=*/false);
-    if (status.ok()) status = MountServerDisk();
-  }
+  if (status.ok() && needs_server_disk) status = PrepareServerDisk(target, server, step);
   has_restored_server_ = server != Server::kSuccessor;
   absl::StatusOr<Restored> restored = status.ok() ? RunRestore(target, step) : status;
   if (restored.ok() && notes_paths) {
@@ -369,10 +371,26 @@ absl::Status DriverDrillSite::MakeNewServer(Server server, bool notes_paths) {
   return status.ok() ? system_->Ask(provide).status() : status;
 }
 
+absl::Status DriverDrillSite::PrepareServerDisk(const Target& target, Server server, const plan::Step& step) {
+  absl::Status status = MountServerDisk();
+  if (step.drill().at_permille() == 0) return status;
+  // Only a restore on such a disk shows what a restore does there.
+  if (status.ok() && !counted_restores_[target.kind].on_server) {
+    status = RunRestore(target, {}).status();
+    if (status.ok()) status = MakeNewServer(server, /*notes_paths=*/false);
+    if (status.ok()) status = MountServerDisk();
+  }
+  if (!status.ok() || step.drill().restore_fault() != Drill::POWER_AFTER) return status;
+  plan::Step killed = step;
+  killed.mutable_drill()->set_restore_fault(Drill::KILL);
+  return RunRestore(target, killed).status();
+}
+
 absl::Status DriverDrillSite::MountServerDisk() {
   SystemNodes& nodes = system_->nodes();
   nodes.Terminate(1, kShutdownMsMax);
   auto disk = process::MountedDisk::Mount(nodes.places()[0].dir(), {.disk_binary = ProgramBeside("holdfast-disk"),
+                                                                    .model = process::disk::Model::kXfs,
                                                                     .mark = system_->guard().mark(),
                                                                     .spared = {getpid()},
                                                                     .counts_calls = true});
@@ -394,8 +412,9 @@ std::vector<std::string> DriverDrillSite::Remarks() const {
   }
   for (const std::string& folder : options_.preparation.folders.reached) {
     if (repository_ == nullptr || repository_->disk() == nullptr) break;
-    remarks.push_back(absl::StrCat("your backup command writes to ", history::ReadableText(folder),
-                                   ", so a copy of that folder lay on Holdfast's disk; the sandbox has undone all changes"));
+    remarks.push_back(
+        absl::StrCat("your backup command writes to ", history::ReadableText(folder),
+                     ", so a copy of that folder lay on Holdfast's disk; the sandbox has undone all changes"));
   }
   if (options_.commands.recipe)
     std::ranges::move(UnusedExecutables(*options_.commands.recipe), std::back_inserter(remarks));

@@ -102,7 +102,9 @@ class DriverDrillSite final : public DrillSite {
   // Kills all servers, and takes the disk of a restored one away.
   void EndServers();
   absl::Status MakeNewServer(Server server, bool notes_paths);
-  // Starts the new server again with a disk that can be filled.
+  // Does what has to come before a restore whose fault strikes the disk of the new server.
+  absl::Status PrepareServerDisk(const Target& target, Server server, const plan::Step& step);
+  // Starts the new server again, on a disk of Holdfast's.
   absl::Status MountServerDisk();
   absl::StatusOr<Restored> RunRestore(const Target& target, const plan::Step& step);
 

@@ -90,7 +90,8 @@ bool FolderCopy::IsIntact(const std::string& path, const Entry& entry) const {
 
 fs::path FolderCopy::StoredAs(const std::string& path, const Entry& entry) const {
   const struct stat& info = entry.info;
-  return store_ / absl::StrCat(sut::MixString(path), "-", info.st_size, "-", info.st_mtim.tv_sec, "-", info.st_mtim.tv_nsec);
+  return store_ /
+         absl::StrCat(sut::MixString(path), "-", info.st_size, "-", info.st_mtim.tv_sec, "-", info.st_mtim.tv_nsec);
 }
 
 absl::Status FolderCopy::PutBack(const fs::path& folder, const fs::path& mount) const {
@@ -106,7 +107,8 @@ absl::Status FolderCopy::PutBack(const fs::path& folder, const fs::path& mount) 
   }
   std::map<ino_t, std::string> linked;  // a present name of each file that had several
   for (const auto& [path, entry] : entries_) {
-    if (S_ISREG(entry.info.st_mode) && entry.info.st_nlink > 1 && present.contains(path)) linked[entry.info.st_ino] = path;
+    if (S_ISREG(entry.info.st_mode) && entry.info.st_nlink > 1 && present.contains(path))
+      linked[entry.info.st_ino] = path;
   }
   for (const auto& [path, entry] : entries_) {
     if (present.contains(path)) continue;
@@ -137,7 +139,8 @@ std::vector<check::FileChange> FolderCopy::Changes(const fs::path& folder) const
   const Entries present = List(folder);
   std::vector<check::FileChange> changes;
   for (const auto& [path, entry] : present) {
-    if (!IsIntact(path, entry)) changes.push_back(ChangeOf(entries_.contains(path) ? kChanged : kAdded, path, folder / path));
+    if (!IsIntact(path, entry))
+      changes.push_back(ChangeOf(entries_.contains(path) ? kChanged : kAdded, path, folder / path));
   }
   for (const auto& [path, entry] : entries_) {
     if (!present.contains(path)) changes.push_back({.kind = kRemoved, .path = path});

@@ -20,8 +20,8 @@ namespace holdfast::driver {
 // These are the operations of the last runs of a command that no fault has struck.
 struct CountedOperations {
   std::optional<OperationCounts> system_calls;
-  std::vector<plan::Drill::Call> calls;  // on the repository
-  std::optional<uint64_t> server_appends;  // of a restore
+  std::vector<plan::Drill::Call> calls;                      // on the repository
+  std::optional<std::vector<process::CallCount>> on_server;  // of a restore
 
   // Kinds that only earlier runs had are kept, since the next run may be like those.
   void Add(const std::vector<plan::Drill::Call>& newer);
@@ -46,7 +46,7 @@ class LoadedAction {
     UserBackup* beside;  // runs a second command
     uint32_t* last_transaction;
     CountedOperations* counted;  // of this action
-    bool has_archiver;  // The server runs an archive command of the procedure.
+    bool has_archiver;           // The server runs an archive command of the procedure.
   };
   // `backup` is as in DrillSite::Perform. The step's fault must be one that this site allows.
   LoadedAction(const Parts& parts, uint32_t backup, const plan::Step& step);

@@ -130,16 +130,18 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   return results;
 }
 
-// Makes one backup with the folders of the preparation on the disk. Returns nothing if it fails. Otherwise it returns an
-// empty text, the folders that can lie on the disk, another empty text, and those that can't.
+// Makes one backup with the folders of the preparation on the disk. Returns nothing if it fails. Otherwise it returns
+// an empty text, the folders that can lie on the disk, another empty text, and those that can't.
 Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation& preparation) {
   options.image = preparation.image;
   options.keeps_data = false;
   absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
   if (!system.ok()) return {};
   const SharedFolders folders;
-  const plan::DrillFaults faults = preparation.folders.reached.empty() ? plan::DrillFaults::kNone : plan::DrillFaults::kDefault;
-  DriverDrillSite site(*std::move(system), {.commands = options.backup, .faults = faults, .preparation = preparation}, &folders);
+  const plan::DrillFaults faults =
+      preparation.folders.reached.empty() ? plan::DrillFaults::kNone : plan::DrillFaults::kDefault;
+  DriverDrillSite site(*std::move(system), {.commands = options.backup, .faults = faults, .preparation = preparation},
+                       &folders);
   plan::Step step;
   step.mutable_drill()->set_pace(1'000'000);
   step.mutable_drill()->set_is_calm(true);
@@ -185,7 +187,7 @@ void RemoveAllBeside(const std::filesystem::path& kept) {
 }  // namespace
 
 absl::StatusOr<DriverDrillSite::Preparation> Preflight(const LiveSystem::Options& options,
-                                                      const Description& description, bool has_faults) {
+                                                       const Description& description, bool has_faults) {
   absl::StatusOr<Texts> results = Texts();
   if (options.backup.is_sandboxed()) {
     results = InChildProcess([&](const BeginStep&) -> absl::StatusOr<Texts> {

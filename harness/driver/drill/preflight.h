@@ -9,12 +9,12 @@
 
 namespace holdfast::driver {
 
-// Makes the sandbox, tries the commands on the driver's hazards, runs --load and the recipe's `setup`, and looks where a
-// pair of commands writes if it is to meet faults, each in a child process. A step that takes long is reported on the
+// Makes the sandbox, tries the commands on the driver's hazards, runs --load and the recipe's `setup`, and looks where
+// a pair of commands writes if it is to meet faults, each in a child process. A step that takes long is reported on the
 // standard error. The image of the loaded database lies below `options.work_parent`, and the caller removes it. Returns
 // InvalidArgument with a line for the user if something fails. REQUIRES: this process has one thread.
 absl::StatusOr<DriverDrillSite::Preparation> Preflight(const LiveSystem::Options& options,
-                                                      const Description& description, bool has_faults);
+                                                       const Description& description, bool has_faults);
 
 }  // namespace holdfast::driver
 

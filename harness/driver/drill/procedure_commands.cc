@@ -107,9 +107,10 @@ ProcedureCommands::Task ProcedureCommands::OfRecipe(UserBackup::Job job, const s
     absl::StrAppend(&task.title, " ", history::ReadableText(argument));
     absl::StrAppend(&task.command, " ", QuotedForShell(argument));
   }
-  task.environment.insert(task.environment.end(),
-                          {"HOLDFAST_RECIPE=" + recipe_, "HOLDFAST_STATE=" + state_,
-                           "HOLDFAST_REPOSITORY=" + (options.repository().empty() ? disk_.front() : options.repository())});
+  task.environment.insert(
+      task.environment.end(),
+      {"HOLDFAST_RECIPE=" + recipe_, "HOLDFAST_STATE=" + state_,
+       "HOLDFAST_REPOSITORY=" + (options.repository().empty() ? disk_.front() : options.repository())});
   return task;
 }
 
@@ -134,7 +135,8 @@ absl::StatusOr<CommandRun> ProcedureCommands::ResultOf(const UserBackup& user, c
   if (!details.health.ok()) return details.health;
   if (!system_->channel().health().ok()) return system_->channel().health();
   std::optional<Strike> strike;
-  if (details.strike) strike = {.program = details.strike->program, .path = details.strike->file, .number = details.strike->number};
+  if (details.strike)
+    strike = {.program = details.strike->program, .path = details.strike->file, .number = details.strike->number};
   return CommandRun{.succeeded = ending.ok(),
                     .ending = ending.value_or(std::string(ending.status().message())),
                     .complaint = details.complaint,

@@ -20,7 +20,8 @@ class ProcedureCommands {
   using Task = UserBackup::Task;
 
   // `disk` has the folders of the RepositoryDisk. `choices` are those of the plan, as "NAME=value".
-  ProcedureCommands(LiveSystem* system, BackupCommands commands, std::vector<std::string> disk, std::vector<std::string> choices);
+  ProcedureCommands(LiveSystem* system, BackupCommands commands, std::vector<std::string> disk,
+                    std::vector<std::string> choices);
 
   // Runs --load. InvalidArgument: it has failed.
   absl::Status Load();

@@ -94,13 +94,13 @@ absl::Status RepositoryDisk::CopyPlaces(const std::string& store) {
     const std::filesystem::path place = places_[i];
     std::error_code error;
     std::filesystem::create_directories(place, error);
-    const auto copy = FolderCopy::Take(place, absl::StrCat(store, "/", i), [&](const std::filesystem::path& path) {
-      return IsOfHoldfast(place / path);
-    });
+    const auto copy = FolderCopy::Take(place, absl::StrCat(store, "/", i),
+                                       [&](const std::filesystem::path& path) { return IsOfHoldfast(place / path); });
     if (!copy.ok()) return copy.status();
     const std::string folder = FolderOfPlace(directory_, i);
     if (absl::Status put = copy->PutBack(folder, folder); !put.ok()) return put;
-    for (const std::string& path : copy->IntactFiles(folder)) unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
+    for (const std::string& path : copy->IntactFiles(folder))
+      unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
     copies_.push_back(*copy);
   }
   return absl::OkStatus();
@@ -172,7 +172,8 @@ absl::Status RepositoryDisk::Pack(const std::string& archive) const {
     }
   }
   return RunProgramWell({.binary = "tar",
-                         .arguments = {"-c", "-I", "gzip -1", "-f", archive, "--no-wildcards", "--anchored", "-X", "/dev/stdin", "-C", directory_, "."},
+                         .arguments = {"-c", "-I", "gzip -1", "-f", archive, "--no-wildcards", "--anchored", "-X",
+                                       "/dev/stdin", "-C", directory_, "."},
                          .log_file = ""},
                         left_out, kPackMsMax);
 }

@@ -16,12 +16,17 @@ using plan::Drill;
 
 constexpr int kLastKindsRead = 2;
 
-// The short appends of a server are mostly lines of its log.
-Drill::Call ServerAppends() {
+// Short appends are not among these, since those of a server are mostly lines of its log.
+Drill::Call CallOnServer(faults::DiskOperation operation, const CountedOperations& counted, uint32_t at_permille) {
+  uint64_t all = 0;
+  for (const auto& [kind, count] : counted.on_server.value_or(std::vector<process::CallCount>())) {
+    all += kind.operation == operation && !kind.is_short ? count : 0;
+  }
   Drill::Call call;
   call.set_program("*");
-  call.set_operation("append");
+  call.set_operation(std::string(faults::DiskOperationName(operation)));
   call.set_shape("*");
+  call.set_nth(std::max<uint64_t>(1, plan::NthOf(all, at_permille)));
   return call;
 }
 
@@ -38,7 +43,7 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
                         {.fault = kind,
                          .action = Drill::RESTORE,
                          .call = call,
-                         .disk = kind == Drill::SERVER_DISK_FULL ? parts_.server_disk : nullptr,
+                         .disk = kind == Drill::SERVER_DISK_FULL || kind == Drill::KILL ? parts_.server_disk : nullptr,
                          .meanwhile = [this] { return ExpireMeanwhile(); }});
   UserBackup::Hooks hooks{.on_pause = [&fault] { fault.StandStill(); }, .on_poll = [&fault] { fault.Poll(); }};
   // The watch takes time, so it counts only the first restore, and those that are steps of a plan.
@@ -72,11 +77,9 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
 std::optional<Drill::Call> RestoreAction::CallOnDisk() const {
   const Drill& drill = step_.drill();
   const Drill::Fault kind = drill.restore_fault();
-  if (kind == Drill::SERVER_DISK_FULL) {
-    if (parts_.server_disk == nullptr) return std::nullopt;
-    Drill::Call call = ServerAppends();
-    call.set_nth(std::max<uint64_t>(1, plan::NthOf(parts_.counted->server_appends.value_or(0), drill.at_permille())));
-    return call;
+  if (parts_.server_disk != nullptr && (kind == Drill::SERVER_DISK_FULL || kind == Drill::KILL)) {
+    using enum faults::DiskOperation;
+    return CallOnServer(kind == Drill::KILL ? kSync : kAppend, *parts_.counted, drill.at_permille());
   }
   if ((kind != Drill::IO_ERROR && kind != Drill::EXPIRY) || plan::IsSystemCall(drill.call())) return std::nullopt;
   std::vector<Drill::Call> reads = parts_.counted->calls;
@@ -101,6 +104,13 @@ absl::Status RestoreAction::ExpireMeanwhile() {
   return absl::OkStatus();
 }
 
+// What a server that runs has made durable is its own matter.
+absl::Status RestoreAction::CutPowerOfServer(CommandRun* command) {
+  if (!command->succeeded || parts_.server_disk == nullptr || system_.nodes().IsUp(1)) return absl::OkStatus();
+  command->strike = {.file_system = "XFS"};
+  return parts_.server_disk->LosePower(step_.salt());
+}
+
 absl::Status RestoreAction::StartServer(RepositoryFault* fault) {
   // Recovery reads the archive, and a server that gives it up has often taken connections already.
   system_.set_on_wait([&] {
@@ -119,15 +129,12 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
   const bool was_struck = fault->strike().has_value();
   const bool fills_server = step_.drill().restore_fault() == Drill::SERVER_DISK_FULL;
   // What the server writes after the command has ended is not the command's to report.
-  absl::Status status = fills_server ? fault->End() : absl::OkStatus();
-  if (status.ok() && parts_.server_disk != nullptr && !was_struck && command.succeeded) {
-    const absl::StatusOr<std::vector<process::CallCount>> counts = parts_.server_disk->TakeCounts();
-    status = counts.status();
-    uint64_t& appends = parts_.counted->server_appends.emplace(0);
-    for (const auto& [kind, count] : counts.value_or(std::vector<process::CallCount>())) {
-      if (kind.operation == faults::DiskOperation::kAppend && !kind.is_short) appends += count;
-    }
+  absl::Status status = fault->options().disk != nullptr ? fault->End() : absl::OkStatus();
+  if (status.ok() && parts_.server_disk != nullptr && !parts_.counted->on_server && !was_struck && command.succeeded) {
+    absl::StatusOr<std::vector<process::CallCount>> counts = parts_.server_disk->TakeCounts();
+    if (status = counts.status(); status.ok()) parts_.counted->on_server = *std::move(counts);
   }
+  if (status.ok() && step_.drill().restore_fault() == Drill::POWER_AFTER) status = CutPowerOfServer(&command);
   if (!status.ok()) return status;
   if (command.succeeded) status = StartServer(fault);
   // A server that the full disk has ended may have been seen alive for a moment.

@@ -1,4 +1,5 @@
-// One run of a user's restore command on a new server, while its fault strikes, and the look at what it has brought back.
+// One run of a user's restore command on a new server, while its fault strikes, and the look at what it has brought
+// back.
 //
 // Thread rule: that of LiveSystem.
 
@@ -26,6 +27,7 @@ class RestoreAction {
     CountedOperations* counted;               // of restores of this kind of target
     const process::MountedDisk* server_disk;  // null: the new server has a plain one
   };
+  // With KILL and a disk of the server, the command is killed at one of its syncs there.
   RestoreAction(const Parts& parts, const plan::Step& step) : parts_(parts), system_(*parts.system), step_(step) {}
 
   // As DrillSite::Restore. REQUIRES: the new server runs.
@@ -35,6 +37,7 @@ class RestoreAction {
   // Returns the operation on a disk at which the fault waits, if it is such a fault.
   std::optional<plan::Drill::Call> CallOnDisk() const;
   absl::Status ExpireMeanwhile();
+  absl::Status CutPowerOfServer(CommandRun* command);
   absl::Status StartServer(RepositoryFault* fault);
   // Starts the server that the command has left, if that is of use, and looks at it.
   absl::Status Read(RepositoryFault* fault, DrillSite::Restored* restored);

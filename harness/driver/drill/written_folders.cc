@@ -51,7 +51,8 @@ bool MayBePartOfBackup(const fs::path& file) {
   std::error_code error;
   const bool is_aside = IsWithin(file, "/var/log") || IsWithin(file, "/dev") || file.extension() == ".log" ||
                         std::count(file.begin(), file.end(), ".cache") > 0;
-  return !is_aside && fs::is_regular_file(fs::symlink_status(file, error)) && fs::file_size(file, error) >= kBackupBytesMin;
+  return !is_aside && fs::is_regular_file(fs::symlink_status(file, error)) &&
+         fs::file_size(file, error) >= kBackupBytesMin;
 }
 
 WrittenFolders FoldersOf(const std::vector<fs::path>& files, const fs::path& here) {
@@ -78,7 +79,8 @@ WrittenFolders FoldersOf(const std::vector<fs::path>& files, const fs::path& her
   }
   const std::set<std::string> all = folders.reached;
   std::erase_if(folders.reached, [&all](const std::string& folder) {
-    return std::ranges::any_of(all, [&](const std::string& other) { return other != folder && IsWithin(folder, other); });
+    return std::ranges::any_of(all,
+                               [&](const std::string& other) { return other != folder && IsWithin(folder, other); });
   });
   return folders;
 }

@@ -16,7 +16,8 @@ class WrittenFoldersTest : public InFolder {
  protected:
   void SetUp() override {
     InFolder::SetUp();
-    for (const char* path : {"project/backup.sh", "project/dumps/old.sql", "small/old.sql", "large/old.sql"}) Write(path, "");
+    for (const char* path : {"project/backup.sh", "project/dumps/old.sql", "small/old.sql", "large/old.sql"})
+      Write(path, "");
     std::filesystem::resize_file(At("large/old.sql"), 1 << 30);
   }
   WrittenFolders Of(const std::string& file) const { return FoldersOf({At(file)}, At("project")); }
@@ -44,7 +45,8 @@ TEST_F(WrittenFoldersTest, LogsCachesAndLocksAreNoBackups) {
   for (const char* path : {"db.sql", "backup.log", ".cache/tool/index"}) Write(path, std::string(5000, 'x'));
   Write("lock", "17");
   EXPECT_TRUE(MayBePartOfBackup(At("db.sql")));
-  for (const char* path : {"backup.log", ".cache/tool/index", "lock", "small"}) EXPECT_FALSE(MayBePartOfBackup(At(path))) << path;
+  for (const char* path : {"backup.log", ".cache/tool/index", "lock", "small"})
+    EXPECT_FALSE(MayBePartOfBackup(At(path))) << path;
 }
 
 }  // namespace

@@ -173,6 +173,7 @@ plan::BackupProcedure Recipe::Procedure() const {
           .restores_latest = HasTarget(options, "latest"),
           .restores_times = HasTarget(options, "time"),
           .restores_over_old = options.restores_over_old(),
+          .restores_durably = options.durable_restore(),
           .archives = options.archive(),
           .lists = Has("list"),
           .expires = Has("expire"),

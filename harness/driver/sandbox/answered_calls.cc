@@ -26,9 +26,8 @@ std::string SortedRecords(std::string_view bytes, bool descends) {
     records.push_back(bytes.substr(0, size));
   }
   std::vector<std::string_view> sorted = records;
-  std::ranges::sort(sorted, {}, [](std::string_view record) {
-    return std::string_view(record.data() + offsetof(dirent64, d_name));
-  });
+  std::ranges::sort(
+      sorted, {}, [](std::string_view record) { return std::string_view(record.data() + offsetof(dirent64, d_name)); });
   if (descends) std::ranges::reverse(sorted);
   std::string answer;
   for (size_t i = 0; i < sorted.size(); ++i) {

@@ -43,7 +43,8 @@ bool IsStream(const CallingThread& thread, int socket, bool breaks_it) {
 std::string CommandWatch::Options::Text() const {
   std::ostringstream text;
   text << pace << ' ' << static_cast<int>(fault) << ' ' << ordinal << ' ' << static_cast<int>(listing);
-  for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix}) text << ' ' << std::quoted(word);
+  for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix})
+    text << ' ' << std::quoted(word);
   for (const std::string& folder : disk) text << ' ' << std::quoted(folder);
   return text.str();
 }
@@ -160,7 +161,8 @@ int CommandWatch::OnOutput(const CallingThread& thread, Output output) {
 
 void CommandWatch::OnRequest(const CallingThread& thread, int socket, ino_t inode) {
   auto connection = connections_.find(inode);
-  if (connection != connections_.end() && connection->second.empty() && !IsStream(thread, socket, /*breaks_it=*/false)) {
+  if (connection != connections_.end() && connection->second.empty() &&
+      !IsStream(thread, socket, /*breaks_it=*/false)) {
     connections_.erase(std::exchange(connection, connections_.end()));
   }
   bool is_due = false;
@@ -211,7 +213,8 @@ bool CommandWatch::Count(const SystemCallKind& kind) {
 
 bool CommandWatch::Strike(const CallingThread& thread, int socket) const {
   const CommandFault fault = options_.fault;
-  if (fault == CommandFault::kNone || fault == CommandFault::kFullDisk || fault == CommandFault::kLastWrite) return false;
+  if (fault == CommandFault::kNone || fault == CommandFault::kFullDisk || fault == CommandFault::kLastWrite)
+    return false;
   const std::string program = thread.Program();
   const bool has_struck = fault == CommandFault::kCut    ? IsStream(thread, socket, /*breaks_it=*/true)
                           : fault == CommandFault::kKill ? thread.Kill()

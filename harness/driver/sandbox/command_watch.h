@@ -10,8 +10,9 @@
 // call, each fault strikes at that instead. Writes through mapped memory and io_uring are not seen.
 //
 // The watch lives in the program holdfast-command, and sends packets to Holdfast, whose words end with NUL bytes. After
-// "hold" or "strike" it waits for one byte, which is '1' if that was done. It sends "struck PROGRAM FILE NUMBER" when its
-// fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT", "exited PROGRAM STATUS" and "counted STEPS LONG_WRITES SHORT_WRITES".
+// "hold" or "strike" it waits for one byte, which is '1' if that was done. It sends "struck PROGRAM FILE NUMBER" when
+// its fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT", "exited PROGRAM STATUS" and "counted
+// STEPS LONG_WRITES SHORT_WRITES".
 
 #ifndef HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_
 #define HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_

@@ -172,10 +172,7 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
   const absl::StatusOr<std::string> env = FindProgram("env");
   if (!env.ok()) return env.status();
   launch.arguments = {options.network < 0 ? "-" : absl::StrCat("/proc/", getpid(), "/fd/", options.network),
-                      options.is_apart ? "1" : "0",
-                      options.watch ? "1" : "0",
-                      watch.Text(),
-                      *env};
+                      options.is_apart ? "1" : "0", options.watch ? "1" : "0", watch.Text(), *env};
   for (const std::string& variable : options.environment) {
     if (variable.find('=') + 1 == variable.size()) {
       launch.arguments.push_back("--unset=" + variable.substr(0, variable.size() - 1));

@@ -36,7 +36,7 @@ struct OperationCounts {
   uint64_t steps = 0;
   uint64_t long_writes = 0;
   uint64_t short_writes = 0;
-  std::vector<plan::Drill::Call> kinds = {};  // each with its count as `nth`
+  std::vector<plan::Drill::Call> kinds = {};      // each with its count as `nth`
   std::map<std::string, uint64_t> statuses = {};  // the highest with which each program has exited
 };
 
@@ -57,8 +57,8 @@ class UserCommand {
     bool is_apart = false;  // It sees no other processes. REQUIRES: this process is in a sandbox.
     std::optional<CommandWatch::Options> watch = {};
     std::vector<std::string> disk = {};  // as in CommandWatch, also without a watch
-    std::string answer_file = {};  // Not empty: the standard output goes there, and not to `output_file`.
-    std::string mark = {};         // "NAME=value": a variable that the command has, and its watch has not
+    std::string answer_file = {};        // Not empty: the standard output goes there, and not to `output_file`.
+    std::string mark = {};               // "NAME=value": a variable that the command has, and its watch has not
   };
   static absl::StatusOr<std::unique_ptr<UserCommand>> Start(const Options& options);
   ~UserCommand();  // kills it

@@ -82,7 +82,8 @@ TEST_F(UserCommandTest, AProgramInTheMiddleOfAPipeCanBeKilled) {
 TEST_F(UserCommandTest, AFullDiskLetsNoFileGrowFromTheChosenWriteOn) {
   const std::string script = "dd if=/dev/zero of=a bs=5000 count=3; echo new >b; printf x | dd of=a conv=notrunc";
   EXPECT_THAT(KindsOf(*Run(script, {})), Contains("dd append-elsewhere * 3"));
-  const auto full = Run(script, {.fault = CommandFault::kFullDisk, .ordinal = 3, .kind = {"dd", "append-elsewhere", "*"}});
+  const auto full =
+      Run(script, {.fault = CommandFault::kFullDisk, .ordinal = 3, .kind = {"dd", "append-elsewhere", "*"}});
   EXPECT_EQ(full->strike().value_or(WatchStrike()).number, 10'000U);
   EXPECT_EQ(Read("a").size(), 10'000U);
   EXPECT_EQ(Read("a").front(), 'x');
@@ -91,7 +92,8 @@ TEST_F(UserCommandTest, AFullDiskLetsNoFileGrowFromTheChosenWriteOn) {
 
 TEST_F(UserCommandTest, TheCommandWaitsForHoldfastAtFilesOfTheDatabase) {
   for (const char* name : {"data/a", "data/b", "data/c", "other"}) Write(name, "");
-  const auto command = Run("cat other data/*", {.pace = 2, .fault = CommandFault::kCrash, .ordinal = 2, .kind = {"cat", "open-data", "*"}});
+  const auto command = Run("cat other data/*",
+                           {.pace = 2, .fault = CommandFault::kCrash, .ordinal = 2, .kind = {"cat", "open-data", "*"}});
   EXPECT_THAT(KindsOf(*command), Contains("cat open-data * 3"));
   EXPECT_THAT(requests_, Contains(UserCommand::Request::kStrike).Times(1));
   EXPECT_THAT(requests_, Contains(UserCommand::Request::kHold));

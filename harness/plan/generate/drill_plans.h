@@ -1,9 +1,9 @@
-// The random plans of a campaign that tests a user's backup procedure. They come after the list of faults (fault_list.h),
-// and combine what that tries one at a time.
+// The random plans of a campaign that tests a user's backup procedure. They come after the list of faults
+// (fault_list.h), and combine what that tries one at a time.
 //
 // A *scene* is a few steps that bring about one situation, such as an expiry that is killed. A campaign takes the
-// scenes that its procedure allows in turn, a few in each plan, and shuffles them anew for each round. Its first plan has
-// no faults.
+// scenes that its procedure allows in turn, a few in each plan, and shuffles them anew for each round. Its first plan
+// has no faults.
 
 #ifndef HARNESS_PLAN_GENERATE_DRILL_PLANS_H_
 #define HARNESS_PLAN_GENERATE_DRILL_PLANS_H_

@@ -121,7 +121,8 @@ std::vector<uint32_t> PermillesOf(Occurrences occurrences, uint32_t samples, uin
   if ((occurrences & kMiddle) != 0) wanted.push_back(500);
   if ((occurrences & kLast) != 0) wanted.push_back(1000);
   if ((occurrences & kFirst) != 0 && (samples > 1 || wanted.empty())) wanted.push_back(0);
-  for (uint32_t i = 1; i + 1 < std::min(samples, 1001U); ++i) wanted.push_back(i * 1000 / (std::min(samples, 1001U) - 1));
+  for (uint32_t i = 1; i + 1 < std::min(samples, 1001U); ++i)
+    wanted.push_back(i * 1000 / (std::min(samples, 1001U) - 1));
   std::set<uint64_t> taken;
   std::erase_if(wanted, [&](uint32_t permille) { return !taken.insert(NthOf(count, permille)).second; });
   return wanted;
@@ -163,7 +164,8 @@ FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples) : proce
   if (procedure.archives) history_.insert(history_.end(), 3, CalmStep(Drill::ARCHIVE));
   if (procedure.restores_latest) history_.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
   if (procedure.restores_names) history_.push_back(CalmStep(Drill::RESTORE));
-  const uint32_t backups = procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
+  const uint32_t backups =
+      procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
   for (uint32_t made = 2; made < backups; ++made) history_.push_back(CalmStep(Drill::BACKUP));
   if (procedure.expires) history_.push_back(CalmStep(Drill::EXPIRE));
 }
@@ -179,12 +181,15 @@ bool FaultList::CountsLast(const ListEntry& counting) const { return counting.sh
 std::vector<ListEntry> FaultList::FirstEntries() const {
   return {Counting(0, first_part_), EntryOf(0, 0, {LoadedBackup(1, Drill::ASCENDING)}),
           EntryOf(1, 1, {LoadedBackup(4, Drill::DESCENDING, kNativeCommands)}),
-          EntryOf(1, 3, {LoadedBackup(64, Drill::AS_STORED, kNativeCommands), LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
+          EntryOf(1, 3,
+                  {LoadedBackup(64, Drill::AS_STORED, kNativeCommands),
+                   LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
 }
 
 std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
                                                std::set<std::string>* places) const {
-  // The archiver also works during backups, and the first backup has no older one to spoil. So the later steps go first.
+  // The archiver also works during backups, and the first backup has no older one to spoil. So the later steps go
+  // first.
   std::vector<ListEntry> entries;
   std::set<std::pair<Drill::Action, Drill::Target>> met;
   for (auto step = counted.calls.rbegin(); step != counted.calls.rend(); ++step) {
@@ -199,8 +204,9 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       std::vector<Drill::Call> kinds = KindsOf(rule.operation, calls);
       const std::vector<Drill::Call> all = kinds;
       std::erase_if(kinds, [&](const Drill::Call& kind) {
-        return rule.is_once || !places->insert(absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
-                                                            rule.is_after ? " after " : " at ", PlaceText(kind)))
+        return rule.is_once || !places
+                                    ->insert(absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
+                                                          rule.is_after ? " after " : " at ", PlaceText(kind)))
                                     .second;
       });
       if (kinds.empty() && !all.empty() && needs_each_rule) kinds = {all.front()};
@@ -229,7 +235,8 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
   const Step expire = CalmStep(Drill::EXPIRE);
 
   for (const Drill::Action action : {Drill::BACKUP, Drill::ARCHIVE, Drill::EXPIRE}) {
-    const bool has_action = action == Drill::BACKUP || (action == Drill::ARCHIVE ? procedure_.archives : procedure_.expires);
+    const bool has_action =
+        action == Drill::BACKUP || (action == Drill::ARCHIVE ? procedure_.archives : procedure_.expires);
     rank = 0;
     for (const uint64_t salt : {kLosesAll, kLosesData, kLosesSome}) {
       if (!has_action || !possible.contains(Drill::POWER_AFTER) || (!procedure_.is_durable && rank > 0)) break;
@@ -237,7 +244,10 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
       step.set_salt(salt);
       step.mutable_drill()->set_fault(Drill::POWER_AFTER);
       const auto last = static_cast<uint32_t>(history_.size() - 1);
-      entries.push_back(EntryOf(action == Drill::BACKUP ? 1 : action == Drill::ARCHIVE ? first_part_ : last, ++rank, {step}));
+      entries.push_back(EntryOf(action == Drill::BACKUP    ? 1
+                                : action == Drill::ARCHIVE ? first_part_
+                                                           : last,
+                                ++rank, {step}));
       // The first backup may be of another type than the second, and makes the folders of the repository.
       if (action == Drill::BACKUP && procedure_.is_durable) entries.push_back(EntryOf(0, rank + 1, {step}));
     }
@@ -247,6 +257,17 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
     if (!possible.contains(Drill::SERVER_DISK_FULL)) break;
     Step step = CalmStep(Drill::RESTORE, procedure_.restores_names ? Drill::NAME : Drill::LATEST);
     step.mutable_drill()->set_restore_fault(Drill::SERVER_DISK_FULL);
+    step.mutable_drill()->set_at_permille(permille);
+    add({step});
+  }
+  rank = 1;
+  for (const uint32_t permille : {0, 1000, 500}) {
+    if (!procedure_.restores_durably || !possible.contains(Drill::POWER_AFTER) ||
+        (permille > 0 && !procedure_.restores_over_old))
+      break;
+    Step step = CalmStep(Drill::RESTORE, procedure_.restores_names ? Drill::NAME : Drill::LATEST);
+    step.set_salt(kLosesData);
+    step.mutable_drill()->set_restore_fault(Drill::POWER_AFTER);
     step.mutable_drill()->set_at_permille(permille);
     add({step});
   }
@@ -270,8 +291,12 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
       add(steps);
     }
   }
+  const Step keep = CalmStep(Drill::KEEP_FILES);
+  const Step back = CalmStep(Drill::RETURN_TO_FILES);
+  add({keep, CalmStep(Drill::FAIL_OVER), backup, back, backup});
   if (!procedure_.archives) return entries;
   rank = 1;
+  if (procedure_.restores_names) add({keep, CalmStep(Drill::RESTORE_AND_GO_ON), backup, back, backup});
   if (procedure_.restores_names) add({CalmStep(Drill::RESTORE_AND_GO_ON), backup});
   if (procedure_.restores_latest) add({CalmStep(Drill::RESTORE_AND_GO_ON, Drill::LATEST), backup});
   if (procedure_.restores_times) add({mark, CalmStep(Drill::RESTORE_AND_GO_ON, Drill::TIME), mark, backup});
@@ -312,7 +337,7 @@ std::string EntryText(const ListEntry& entry) {
     if (fault == Drill::NO_FAULT) continue;
     absl::StrAppend(&text, " ", Drill::Fault_Name(fault));
     if (drill.has_call()) absl::StrAppend(&text, drill.call().is_after() ? " after " : " at ", PlaceText(drill.call()));
-    if (fault == Drill::POWER_AFTER) {
+    if (drill.fault() == Drill::POWER_AFTER) {
       absl::StrAppend(&text, " with salt ", step.salt());
     } else {
       const uint32_t at = drill.at_permille();

@@ -2,8 +2,8 @@
 //
 // The *history* is a short plan without faults. Runs of it count the operations of each step, which give the *places*:
 // each kind of operation of each program on each kind of file or connection, at its first and its last occurrence. An
-// entry repeats the history up to one step, and adds one fault to that step. Further entries bring about situations that
-// have no place, such as a failover.
+// entry repeats the history up to one step, and adds one fault to that step. Further entries bring about situations
+// that have no place, such as a failover.
 //
 // A place that an earlier step or an earlier set of choices had gets no further entries. Each step and each set still
 // meets each fault at each operation once.

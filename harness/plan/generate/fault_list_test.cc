@@ -36,10 +36,10 @@ Drill::Call Counted(const char* program, const char* operation, const std::strin
 }
 
 std::vector<Drill::Call> CallsOfDump(uint64_t writes = 40) {
-  return {Counted("dump", "request", "1", 90),    Counted("dump", "pipe", "*", 700),
-          Counted("gzip", "create", "#.new", 1),  Counted("gzip", "append", "#.new", writes),
+  return {Counted("dump", "request", "1", 90),         Counted("dump", "pipe", "*", 700),
+          Counted("gzip", "create", "#.new", 1),       Counted("gzip", "append", "#.new", writes),
           Counted("gzip", "append", "#.new", 1, true), Counted("gzip", "close", "#.new", 1),
-          Counted("mv", "rename", "#.gz", 1),     Counted("cat", "open", "#.gz", 1)};
+          Counted("mv", "rename", "#.gz", 1),          Counted("cat", "open", "#.gz", 1)};
 }
 
 // Returns the names of all entries of one set of choices, if each step makes these operations.
@@ -76,10 +76,10 @@ std::vector<std::string> WholeList(const BackupProcedure& procedure, const std::
 
 TEST(FaultListTest, EachProgramAndEachOperationIsStruck) {
   const std::vector<std::string> names = WholeList({}, CallsOfDump());
-  for (const char* entry :
-       {"KILL at dump request 1, 50 %", "KILL at dump pipe *, 50 %", "CUT at dump request 1, first",
-        "CUT at dump request 1, last", "LAST_WRITE at gzip append #.new, last", "FULL_DISK at gzip any-write #.new, first",
-        "IO_ERROR at gzip close #.new, last", "KILL after mv rename #.gz, last", "KILL at mv rename #.gz, first"}) {
+  for (const char* entry : {"KILL at dump request 1, 50 %", "KILL at dump pipe *, 50 %", "CUT at dump request 1, first",
+                            "CUT at dump request 1, last", "LAST_WRITE at gzip append #.new, last",
+                            "FULL_DISK at gzip any-write #.new, first", "IO_ERROR at gzip close #.new, last",
+                            "KILL after mv rename #.gz, last", "KILL at mv rename #.gz, first"}) {
     EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP ", entry)));
   }
   EXPECT_THAT(names, Contains("step 3: RESTORE NAME IO_ERROR at cat open #.gz, last"));
@@ -129,7 +129,8 @@ TEST(FaultListTest, EachValueOfEachChoiceIsInASet) {
   pinned.set_name("C");
   pinned.set_value("5");
   std::vector<std::string> sets;
-  for (const auto& set : ChoiceSets({{"A", {"1", "2", "3"}}, {"B", {"x", "y"}}, {"C", {"4", "5", "6", "7"}}}, {pinned})) {
+  for (const auto& set :
+       ChoiceSets({{"A", {"1", "2", "3"}}, {"B", {"x", "y"}}, {"C", {"4", "5", "6", "7"}}}, {pinned})) {
     sets.emplace_back();
     for (const Setting& setting : set) sets.back() += setting.value();
   }

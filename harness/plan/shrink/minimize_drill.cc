@@ -18,7 +18,8 @@ std::vector<Drills> SmallerDrills(const Drills& steps) {
   for (const size_t length : {steps.size() / 2, size_t{1}}) {
     for (size_t end = steps.size(); length > 0 && length < steps.size() && end >= length; end -= length) {
       Drills& fewer = smaller.emplace_back(steps);
-      fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(end - length), fewer.begin() + static_cast<std::ptrdiff_t>(end));
+      fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(end - length),
+                  fewer.begin() + static_cast<std::ptrdiff_t>(end));
     }
   }
   for (size_t i = steps.size(); i-- > 0;) {

@@ -25,7 +25,8 @@ std::vector<bool> RunDrillPlans(const std::vector<Plan>& plans, bool /*one_is_en
   int needed = 0;
   for (const Step& step : plans.front().steps()) {
     const Drill& drill = step.drill();
-    needed += step.salt() == 3 || (step.salt() == 6 && drill.changes() > 0) || (step.salt() == 9 && drill.fault() == Drill::KILL);
+    needed += step.salt() == 3 || (step.salt() == 6 && drill.changes() > 0) ||
+              (step.salt() == 9 && drill.fault() == Drill::KILL);
   }
   return {needed == 3};
 }
@@ -41,7 +42,8 @@ TEST(MinimizeDrillTest, OnlyWhatIsNeededStays) {
 }
 
 TEST(MinimizeDrillTest, APlanIsNotCalledMinimalIfTheTimeWasOver) {
-  const RoundsResult smallest = MinimizeDrill(LongDrillPlan(), 9, [](const auto&, bool) { return std::vector<bool>(); });
+  const RoundsResult smallest =
+      MinimizeDrill(LongDrillPlan(), 9, [](const auto&, bool) { return std::vector<bool>(); });
   EXPECT_FALSE(smallest.is_minimal);
   EXPECT_EQ(smallest.plan.steps_size(), 12);
 }

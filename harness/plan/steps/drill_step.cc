@@ -76,11 +76,14 @@ const char* ListingText(Drill::Listing listing) {
 // Returns what the procedure lacks for the step, or null.
 const char* LackOfProcedure(const Drill& drill, const BackupProcedure& procedure) {
   const Drill::Action action = drill.action();
-  const bool expires = action == Drill::EXPIRE || drill.fault() == Drill::EXPIRY || drill.restore_fault() == Drill::EXPIRY;
+  const bool expires =
+      action == Drill::EXPIRE || drill.fault() == Drill::EXPIRY || drill.restore_fault() == Drill::EXPIRY;
   const bool is_of_pair = action == Drill::BACKUP || (action == Drill::RESTORE && drill.target() == Drill::NAME);
   if (!procedure.is_recipe && (!is_of_pair || expires)) return "--recipe";
   const bool archives = action == Drill::ARCHIVE || action == Drill::MARK_TIME || action == Drill::RESTORE_AND_GO_ON;
   if (archives && !procedure.archives) return "a recipe with an archive";
+  if (drill.restore_fault() == Drill::POWER_AFTER && !procedure.restores_durably)
+    return "a recipe with durable_restore";
   if (expires && !procedure.expires) return "a recipe with expire";
   const bool forks = action == Drill::KEEP_FILES || action == Drill::FAIL_OVER || action == Drill::RETURN_TO_FILES ||
                      action == Drill::RESTORE_AND_GO_ON;
@@ -96,9 +99,10 @@ absl::Status CheckDrillFaults(const Drill& drill) {
   const auto is_one_of = [](Drill::Fault fault, std::initializer_list<Drill::Fault> faults) {
     return fault == Drill::NO_FAULT || std::ranges::find(faults, fault) != faults.end();
   };
-  if (!is_one_of(drill.restore_fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::IO_ERROR, Drill::EXPIRY, Drill::SERVER_DISK_FULL})) {
+  if (!is_one_of(drill.restore_fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::IO_ERROR, Drill::EXPIRY,
+                                         Drill::SERVER_DISK_FULL, Drill::POWER_AFTER})) {
     return faults::Refuse("restore_fault is ", Drill::Fault_Name(drill.restore_fault()),
-                          "; CUT, KILL, FULL_DISK, IO_ERROR, EXPIRY or SERVER_DISK_FULL is wanted");
+                          "; CUT, KILL, FULL_DISK, IO_ERROR, EXPIRY, SERVER_DISK_FULL or POWER_AFTER is wanted");
   }
   const bool writes = drill.action() == Drill::ARCHIVE || drill.action() == Drill::EXPIRE;
   const bool is_of_writer = is_one_of(drill.fault(), {Drill::CUT, Drill::KILL, Drill::FULL_DISK, Drill::LAST_WRITE,

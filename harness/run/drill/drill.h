@@ -1,7 +1,8 @@
 // Runs plans of Drill steps, which test a user's own backup procedure. drill_steps.h says how a step is judged.
 //
 // Plans that begin with the same steps can share one site. Those steps then run once, and the site and all that is
-// known of it go back to the state after them. The result of a plan is that of the steps that were run for it. One thread.
+// known of it go back to the state after them. The result of a plan is that of the steps that were run for it. One
+// thread.
 
 #ifndef HARNESS_RUN_DRILL_DRILL_H_
 #define HARNESS_RUN_DRILL_DRILL_H_

@@ -18,8 +18,9 @@ void DrillRecord::Begin(const plan::Plan& plan, const RunnerOptions& options) {
   result_.Clear();
   if (!history_) {
     Note(site_->Open());
-    history_.emplace(History{check::DrillJudge(site_->Kinds(), site_->UsersObjects(),
-                                               [this](const check::ObjectDifference& group) { return Contrast(group); })});
+    history_.emplace(
+        History{check::DrillJudge(site_->Kinds(), site_->UsersObjects(),
+                                  [this](const check::ObjectDifference& group) { return Contrast(group); })});
   }
   *tally() = EmptyDrillTally(*site_);
 }
@@ -68,7 +69,8 @@ std::optional<DrillRecord::Done> DrillRecord::Perform(const plan::Step& step) {
 
   if (is_struck) CountStruck(SituationOfFault(drill));
   if (is_struck && !command.succeeded) CountReported(SituationOfFault(drill));
-  if (!is_struck && (drill.has_call() || drill.is_calm()) && drill.fault() != plan::Drill::NO_FAULT) NoteIdle("its fault did not strike");
+  if (!is_struck && (drill.has_call() || drill.is_calm()) && drill.fault() != plan::Drill::NO_FAULT)
+    NoteIdle("its fault did not strike");
   KeepCalls(step, done.outcome.calls);
   check::BackupSeen& seen = done.outcome.seen;
   seen.backup = done.backup;
@@ -170,7 +172,9 @@ Result DrillRecord::Conclude() {
     if (site_->WhyNot(static_cast<plan::Drill::Fault>(fault)).empty()) tally()->add_possible_faults(fault);
   }
   if (options_->keep_timeline) result_.set_timeline(history_->timeline + site_->Logs());
-  result_.set_verdict(!result_.violations().empty() ? Result::FAIL : history_->has_restore ? Result::PASS : Result::VACUOUS);
+  result_.set_verdict(!result_.violations().empty() ? Result::FAIL
+                      : history_->has_restore       ? Result::PASS
+                                                    : Result::VACUOUS);
   if (!status_.ok()) {
     result_.set_verdict(Result::BROKEN);
     result_.set_harness_error(std::string(status_.message()));

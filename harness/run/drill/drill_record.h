@@ -59,8 +59,8 @@ class DrillRecord {
     DrillSite::Period outcome;
     std::vector<std::string> lines;  // say what happened, for the evidence of a finding
   };
-  // Lets the site perform the step, counts what happened, and reports what the original has lost. Returns nullopt if the
-  // run has stopped.
+  // Lets the site perform the step, counts what happened, and reports what the original has lost. Returns nullopt if
+  // the run has stopped.
   std::optional<Done> Perform(const plan::Step& step);
   uint32_t backups() const { return history_->backups; }  // also those that failed
   // Keeps the operations of a command that no fault has struck.

@@ -43,6 +43,7 @@ void DrillSteps::CarryOut(const plan::Step& step) {
       return Restore(step);
     case Drill::KEEP_FILES:
       kept_after_ = record_->judge().periods();
+      has_newer_timeline_ = false;
       record_->Note(record_->site().KeepFiles());
       return record_->Log("an image of the server's files is kept");
     case Drill::FAIL_OVER:
@@ -99,6 +100,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (beside && drill.fault() == Drill::EXPIRY) model().OnExpiry(std::max(drill.keep(), 1U));
   if (procedure_.keeps > 0) model().OnExpiry(procedure_.keeps);
   const bool is_struck = NoteFault(drill, *done);
+  if (is_struck && !done->outcome.command.succeeded) RepairHelperFiles(*done->outcome.command.strike);
   const bool can_wait = !is_struck && done->outcome.command.succeeded && targets_.has_plain_restore() &&
                         drill.restore_fault() == Drill::NO_FAULT;
   if (!can_wait || procedure_.keeps > 0) targets_.List();
@@ -115,6 +117,23 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period) {
     targets_.Restore(backups.back(), {});
   }
+}
+
+// A command may write a file outside its repository anew in each run, such as the configuration of its tool. If a full
+// disk cuts that file, both commands say so, and no backup is lost: it is a warning if the older backups are right once
+// the command has run again. Where only some backups are kept, the new one would take the place of the one in doubt.
+void DrillSteps::RepairHelperFiles(const Strike& strike) {
+  const std::vector<Backup> backups = model().Restorable();
+  const bool is_outside = strike.fault == Drill::FULL_DISK && !strike.operation;
+  if (!is_outside || backups.empty() || targets_.keeps_only_newest() || procedure_.keeps > 0) return;
+  if (!targets_.has_plain_restore() || !targets_.IsRefused(backups.back())) return;
+  plan::Step again;
+  again.mutable_drill()->set_is_calm(true);
+  MakeBackup(again);
+  if (!targets_.Restore(backups.back(), {})) return;
+  record_->Remark(absl::StrCat("warning: after a full disk had cut ", strike.path,
+                               ", the restore command failed until the backup command had run again; write that file "
+                               "under another name, and rename it"));
 }
 
 void DrillSteps::NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command) {
@@ -134,7 +153,8 @@ bool DrillSteps::Archive(const plan::Step& step) {
   if (is_archived_) model().OnArchived(done->period);
   if (is_archived_ && !outcome.time.empty()) model().OnMark({done->period, outcome.time});
   if (!is_archived_ && !outcome.command.strike) {
-    record_->Remark("the archive command kept failing in some plans, so that nothing later was expected of the archive");
+    record_->Remark(
+        "the archive command kept failing in some plans, so that nothing later was expected of the archive");
   }
   return NoteFault(step.drill(), *done);
 }
@@ -147,10 +167,12 @@ void DrillSteps::Expire(const plan::Step& step) {
   model().OnExpiry(keep);
   has_expired_ |= command.succeeded;
   if (command.succeeded || !command.strike) {
-    NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep), done->lines);
+    NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep),
+              done->lines);
   }
   const bool is_struck = NoteFault(step.drill(), *done);
-  if (!command.succeeded && !is_struck) record_->Remark("the recipe's expire failed: " + WithoutNumbers(command.complaint));
+  if (!command.succeeded && !is_struck)
+    record_->Remark("the recipe's expire failed: " + WithoutNumbers(command.complaint));
   targets_.List();
   // The oldest backups are the ones that may be half removed, or have lost their base.
   const std::vector<Backup> backups = model().Restorable();
@@ -166,12 +188,17 @@ void DrillSteps::Expire(const plan::Step& step) {
 void DrillSteps::ReturnToFiles(bool on_new_timeline) {
   if (!kept_after_) return record_->NoteIdle("no image of the server's files was kept");
   record_->Note(record_->site().ReturnToFiles(on_new_timeline));
-  if (on_new_timeline) return Fork(*kept_after_, Situation::kAfterFailover, Drill::FAIL_OVER, "a failover");
-  Fork(*kept_after_, Situation::kAfterReturn, Drill::RETURN_TO_FILES, "a return of the server to older files");
+  const uint32_t period = *std::exchange(kept_after_, std::nullopt);
+  if (on_new_timeline) {
+    kept_after_ = record_->judge().periods();
+    has_newer_timeline_ = true;
+    return Fork(period, Situation::kAfterFailover, Drill::FAIL_OVER, "a failover");
+  }
+  if (has_newer_timeline_) model().OnOlderTimeline();
+  Fork(period, Situation::kAfterReturn, Drill::RETURN_TO_FILES, "a return of the server to older files");
 }
 
 void DrillSteps::Fork(uint32_t period, Situation situation, Drill::Action action, const std::string& text) {
-  kept_after_.reset();
   is_archived_ = false;
   model().OnFork(period);
   targets_.SaveRestoresWith(nullptr);  // The files of the repository do not show what the server has become.
@@ -210,7 +237,9 @@ void DrillSteps::Restore(const plan::Step& step) {
     is_right = targets_.RestoreLatest(options);
   }
   has_ended_ = options.goes_on && !is_right;
-  if (options.goes_on && is_right) Fork(fork, Situation::kAfterRestore, drill.action(), "a restore on which work went on");
+  has_newer_timeline_ |= options.goes_on;
+  if (options.goes_on && is_right)
+    Fork(fork, Situation::kAfterRestore, drill.action(), "a restore on which work went on");
 }
 
 // A hole in the archive shows only if something behind it has been acknowledged.

@@ -41,9 +41,11 @@ class DrillSteps {
   std::optional<DrillRecord::Done> Perform(const plan::Step& step);
   // Returns whether a fault has struck.
   bool NoteFault(const plan::Drill& drill, const DrillRecord::Done& done);
-  void NoteEvent(Situation situation, plan::Drill::Action action, const std::string& text, std::vector<std::string> lines);
+  void NoteEvent(Situation situation, plan::Drill::Action action, const std::string& text,
+                 std::vector<std::string> lines);
 
   void MakeBackup(const plan::Step& step);
+  void RepairHelperFiles(const Strike& strike);
   void NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command);
   // Returns whether a fault has struck.
   bool Archive(const plan::Step& step);
@@ -64,6 +66,7 @@ class DrillSteps {
   RestoreTargets targets_;
   uint32_t step_ = 0;                   // from 1
   std::optional<uint32_t> kept_after_;  // the last period before the image of the server's files
+  bool has_newer_timeline_ = false;     // than that image
   bool is_archived_ = false;            // The archive has all that was committed before the last period ended.
   bool has_ended_ = false;              // There is no original any more, or nothing is owed.
   bool has_expired_ = false;            // An expiry has succeeded.

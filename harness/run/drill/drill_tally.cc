@@ -16,7 +16,7 @@ constexpr size_t kRemarkBytesCompared = 40;
 constexpr std::ptrdiff_t kRemarksAlikeMax = 6;
 
 // A situation may need one of these.
-enum class Need : uint8_t { kNothing, kLatest, kTimes, kArchive, kExpire, kForks, kArchiveAndForks };
+enum class Need : uint8_t { kNothing, kLatest, kTimes, kArchive, kExpire, kForks, kArchiveAndForks, kDurableRestore };
 
 struct SituationRow {
   const char* name;
@@ -54,8 +54,9 @@ constexpr std::array kSituationRows = {
     SituationRow{"restore: a file can't be read", Drill::IO_ERROR},
     SituationRow{"restore: server's disk full", Drill::SERVER_DISK_FULL},
     SituationRow{"expiry during a restore", Drill::EXPIRY, Need::kExpire},
+    SituationRow{"restore: power lost afterwards", Drill::POWER_AFTER, Need::kDurableRestore},
 };
-static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kRestoreExpiry) + 1);
+static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kRestorePower) + 1);
 
 // Returns why the situation can't come about; empty if it can.
 std::string WhyImpossible(const SituationRow& row, const DrillSite& site) {
@@ -66,6 +67,7 @@ std::string WhyImpossible(const SituationRow& row, const DrillSite& site) {
   if (row.need == Need::kLatest && !procedure.restores_latest) return "the recipe has no such target";
   if (row.need == Need::kTimes && !procedure.restores_times) return "the recipe has no such target";
   if (row.need == Need::kExpire && !procedure.expires) return "the recipe has no expire";
+  if (row.need == Need::kDurableRestore && !procedure.restores_durably) return "the recipe has no durable_restore";
   if (needs_archive && !procedure.archives) return "the recipe has no archive";
   if (needs_forks && !procedure.has_timelines) return "the driver can't fork the history";
   if (row.fault == Drill::POWER && !procedure.is_recipe && !procedure.is_durable) return "only with --durable";
@@ -114,6 +116,7 @@ Situation SituationOfRestore(Drill::Fault fault) {
   if (fault == Drill::IO_ERROR) return Situation::kRestoreUnreadable;
   if (fault == Drill::SERVER_DISK_FULL) return Situation::kRestoreServerFull;
   if (fault == Drill::EXPIRY) return Situation::kRestoreExpiry;
+  if (fault == Drill::POWER_AFTER) return Situation::kRestorePower;
   return fault == Drill::CUT ? Situation::kRestoreCut : Situation::kRestoreFullDisk;
 }
 
@@ -129,7 +132,7 @@ DrillTally EmptyDrillTally(const DrillSite& site) {
     DrillTally::Row* const row = NamedRow(situation.name, tally.mutable_situations());
     row->set_why_not(why_not.empty() ? situation.why_not : why_not);
     const bool is_of_power = situation.fault == Drill::POWER || situation.fault == Drill::POWER_AFTER;
-    row->set_is_unpromised(is_of_power && !site.Procedure().is_durable);
+    row->set_is_unpromised(is_of_power && situation.need == Need::kNothing && !site.Procedure().is_durable);
   }
   return tally;
 }

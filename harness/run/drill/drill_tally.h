@@ -40,6 +40,7 @@ enum class Situation : uint8_t {
   kRestoreUnreadable,
   kRestoreServerFull,
   kRestoreExpiry,
+  kRestorePower,
 };
 // REQUIRES: the drill has a fault.
 Situation SituationOfFault(const plan::Drill& drill);

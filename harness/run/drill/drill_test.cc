@@ -111,7 +111,8 @@ class DrillTest : public testing::Test {
          {Drill::KILL, Drill::FULL_DISK, Drill::CRASH, Drill::LAST_WRITE, Drill::CUT, Drill::IO_ERROR, Drill::PAUSE}) {
       add()->set_fault(fault);
     }
-    for (const Drill::Fault fault : {Drill::CUT, Drill::FULL_DISK, Drill::KILL, Drill::IO_ERROR, Drill::SERVER_DISK_FULL}) {
+    for (const Drill::Fault fault :
+         {Drill::CUT, Drill::FULL_DISK, Drill::KILL, Drill::IO_ERROR, Drill::SERVER_DISK_FULL}) {
       add()->set_restore_fault(fault);
     }
     add()->set_fault(Drill::POWER_AFTER);
@@ -216,6 +217,32 @@ TEST_F(DrillTest, ACommandThatKeepsOnlyItsNewestBackupMustNotLoseThatWhenItFails
     const Result result = Run();
     EXPECT_EQ(result.violations().empty() ? "" : result.violations(0).code(), overwrites ? "backup.spoilt" : "");
     EXPECT_THAT(RemarksOf(result), Contains(HasSubstr("only its newest backup")));
+  }
+}
+
+TEST_F(DrillTest, AHelperFileThatAFullDiskCutsIsAWarningOnlyIfTheNextBackupRepairsIt) {
+  struct Case {
+    bool is_in_repository = false;
+    bool is_loud = true;
+    bool is_repaired = true;
+    std::string code = "backup.spoilt";
+  };
+  for (const Case& one :
+       {Case{.code = ""}, Case{.is_in_repository = true}, Case{.is_loud = false}, Case{.is_repaired = false}}) {
+    site_ = ModelSite();
+    bool is_cut = false;
+    site_.after_save = [&](DrillSite::Period* saved) {
+      std::optional<Strike>& strike = saved->command.strike;
+      is_cut = (strike && strike->fault == Drill::FULL_DISK) || (is_cut && !one.is_repaired);
+      if (strike && one.is_in_repository) strike->operation = faults::DiskOperation::kAppend;
+    };
+    site_.after_restore = [&](uint32_t, DrillSite::Server, DrillSite::Restored* restored) {
+      if (is_cut) *restored = {.command = {.succeeded = !one.is_loud}, .state = DatabaseState(), .has_started = true};
+    };
+    const Result result = Run();
+    EXPECT_EQ(result.violations().empty() ? "" : result.violations(0).code(), one.code);
+    EXPECT_THAT(RemarksOf(result),
+                Contains(HasSubstr("until the backup command had run again")).Times(one.code.empty() ? 1 : 0));
   }
 }
 

@@ -36,8 +36,8 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Run(const Order& order) {
     if (attempt->has_failed_under_fault()) record_->CountReported(SituationOfRestore(fault));
     return attempt;
   }
-  const bool has_place = order.step.drill().has_call() || order.step.drill().restore_fault() == plan::Drill::SERVER_DISK_FULL;
-  if (has_place) record_->NoteIdle("its fault did not strike");
+  if (order.step.drill().has_call() || order.step.drill().restore_fault() >= plan::Drill::POWER_AFTER)
+    record_->NoteIdle("its fault did not strike");
   record_->KeepCalls(step, attempt->restored.calls);
   if (!attempt->restored.command.succeeded) attempt = TryOtherServer(order, *std::move(attempt));
   has_plain_restore_ |= attempt.ok() && attempt->is_right() && order.disturbances.empty();
@@ -54,7 +54,8 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Try(const Order& order, Dril
   const std::string what = target.kind == plan::Drill::NAME     ? absl::StrCat("backup ", target.backup)
                            : target.kind == plan::Drill::LATEST ? "the latest state"
                                                                 : target.text;
-  record_->Log(absl::StrCat("restore of ", what, ": ", command.strike ? StrikeText(*command.strike) + "; " : "", command.ending));
+  record_->Log(absl::StrCat("restore of ", what, ": ", command.strike ? StrikeText(*command.strike) + "; " : "",
+                            command.ending));
   if (attempt.restored.expiry) record_->Log("meanwhile " + attempt.restored.expiry->ending);
   std::optional<check::DatabaseState>& state = attempt.restored.state;
   if (state && !state->empty() && record_->options().changes_a_row) {

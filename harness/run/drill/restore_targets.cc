@@ -19,17 +19,27 @@ void RestoreTargets::OnOnlyNewestKept() {
   model_.OnExpiry(1);
 }
 
-bool RestoreTargets::Restore(const Backup& backup, const Options& options) {
-  if (!procedure_.restores_names) return false;
+RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
   const Period& period = periods_.at(backup.period);
   Case one{.key = {plan::Drill::NAME, backup.number},
-           .order = {.target = {plan::Drill::NAME, backup.number, backup.name}, .wanted = {.period = backup.period, .is_open = keeps_only_newest_}},
+           .order = {.target = {plan::Drill::NAME, backup.number, backup.name},
+                     .wanted = {.period = backup.period, .is_open = keeps_only_newest_}},
            .events_before = period.events_before,
            .circumstances = {},
            .backup = backup};
   if (period.is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
   if (backup.number < record_->backups() && !keeps_only_newest_) one.circumstances.push_back(Situation::kOlderBackup);
-  return Check(std::move(one), options);
+  return one;
+}
+
+bool RestoreTargets::Restore(const Backup& backup, const Options& options) {
+  return procedure_.restores_names && Check(CaseOf(backup), options);
+}
+
+bool RestoreTargets::IsRefused(const Backup& backup) {
+  if (!procedure_.restores_names || Recall({plan::Drill::NAME, backup.number})) return false;
+  const std::optional<RestoreCheck::Attempt> attempt = Run(CaseOf(backup));
+  return attempt && !attempt->restored.command.succeeded;
 }
 
 bool RestoreTargets::Restore(const Mark& mark, const Options& options) {
@@ -103,7 +113,8 @@ void RestoreTargets::NoteExpiry(const plan::Drill& drill, const CommandRun& expi
   const uint32_t keep = std::max(drill.keep(), 1U);
   model_.OnExpiry(keep);
   OnEvent({Situation::kAfterExpiry,
-           {{"kind", plan::Drill::Action_Name(plan::Drill::EXPIRE)}, {"fault", absl::StrCat("an expiry with a retention of ", keep)}},
+           {{"kind", plan::Drill::Action_Name(plan::Drill::EXPIRE)},
+            {"fault", absl::StrCat("an expiry with a retention of ", keep)}},
            {expiry.ending}});
 }
 
@@ -156,6 +167,11 @@ check::Violation RestoreTargets::ViolationOf(const Case& one, const RestoreCheck
   if (!one.backup && lacking != 0) {
     inner.summary =
         absl::StrCat("the restored database is ", std::abs(lacking), " transactions too ", lacking > 0 ? "old" : "new");
+  }
+  if (command.strike && command.strike->fault == plan::Drill::POWER_AFTER) {
+    check::Facts facts = FactsOfStrike(*command.strike);
+    facts.emplace_back("message", inner.summary);
+    return Explained("restore.not-durable", facts, inner);
   }
   if (command.strike) return Explained("restore.hides-failure", FactsOfStrike(*command.strike), inner);
   check::Facts facts = FactsSince(one.events_before);

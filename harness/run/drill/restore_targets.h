@@ -1,5 +1,5 @@
-// The targets of a procedure's restores: what has happened to each since it was last right, and the sentence for one that
-// is wrong.
+// The targets of a procedure's restores: what has happened to each since it was last right, and the sentence for one
+// that is wrong.
 //
 // A restore that fails under a fault is right if it succeeds without the fault; one that succeeds must be right,
 // whatever struck it.
@@ -57,6 +57,8 @@ class RestoreTargets {
   bool Restore(const Backup& backup, const Options& options);
   bool Restore(const Mark& mark, const Options& options);
   bool RestoreLatest(const Options& options);
+  // Restores the backup, and returns whether the command has failed, which is no finding here.
+  bool IsRefused(const Backup& backup);
   // Lists the backups, if the recipe can.
   void List();
 
@@ -70,6 +72,7 @@ class RestoreTargets {
   bool IsChecked(const Mark& mark) const { return IsKeyChecked({plan::Drill::TIME, mark.period}); }
   bool IsLatestChecked() const { return IsKeyChecked({plan::Drill::LATEST, model_.LatestFrom().value_or(0)}); }
   bool IsListed() const { return listed_ == Now(); }
+  bool keeps_only_newest() const { return keeps_only_newest_; }
   bool has_plain_restore() const { return restores_.has_plain_restore(); }
 
  private:
@@ -95,6 +98,7 @@ class RestoreTargets {
 
   Moment Now() const { return {events_.size(), record_->backups()}; }
   bool IsKeyChecked(const Key& key) const { return checked_.contains(key) && checked_.at(key) == Now(); }
+  Case CaseOf(const Backup& backup) const;
   bool Check(Case one, const Options& options);
   // Runs the restore, and returns nullopt if the run has stopped.
   std::optional<RestoreCheck::Attempt> Run(const Case& one);

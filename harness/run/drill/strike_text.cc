@@ -69,13 +69,15 @@ std::string StrikeText(const Strike& strike) {
   switch (strike.fault) {
     case Drill::POWER_AFTER:
       return absl::StrCat("the power went right after ",
-                          strike.action == Drill::BACKUP   ? "a backup"
-                          : strike.action == Drill::EXPIRE ? "an expiry"
-                                                           : "an archiving",
+                          strike.action == Drill::BACKUP    ? "a backup"
+                          : strike.action == Drill::RESTORE ? "the restore"
+                          : strike.action == Drill::EXPIRE  ? "an expiry"
+                                                            : "an archiving",
                           " (", strike.file_system, ")");
     case Drill::FULL_DISK:
     case Drill::LAST_WRITE:
-      return absl::StrCat("the disk was full when ", strike.program, " wrote to ", strike.path, " at byte ", strike.number);
+      return absl::StrCat("the disk was full when ", strike.program, " wrote to ", strike.path, " at byte ",
+                          strike.number);
     case Drill::CRASH:
       return absl::StrCat("the server crashed while ", strike.program, " ran,", when);
     case Drill::CUT:

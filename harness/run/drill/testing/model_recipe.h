@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -135,7 +136,8 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
       const auto old = std::ranges::find(before, one.Path(), &Stored::Path);
       const std::string content = absl::StrCat(one.moment, " ", static_cast<int>(one.is_whole));
       if (old == before.end()) changes.push_back({kAdded, one.Path(), one.is_listed ? "b#" : ".b#", content});
-      if (old != before.end() && old->is_whole != one.is_whole) changes.push_back({kChanged, one.Path(), "b#", content});
+      if (old != before.end() && old->is_whole != one.is_whole)
+        changes.push_back({kChanged, one.Path(), "b#", content});
     }
     for (const Stored& old : before) {
       if (std::ranges::count(stored_, old.Path(), &Stored::Path) == 0) changes.push_back({kRemoved, old.Path()});
@@ -148,7 +150,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
     return absl::OkStatus();
   }
   absl::Status ReturnToFiles(bool /*on_new_timeline*/) override {
-    present_ = kept_;
+    std::swap(present_, kept_);
     has_hole_ = has_hole_ || flaw_ == Flaw::kStaysOnOldTimeline;
     return absl::OkStatus();
   }
@@ -188,6 +190,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   }
 
   void Expire(uint32_t keep, bool is_complete, CommandRun* command) {
+    keep = std::max(keep, 1U);
     is_complete &= flaw_ != Flaw::kExpiryFails;
     command->succeeded = is_complete;
     if (flaw_ == Flaw::kExpiryRemovesOneMore) --keep;
