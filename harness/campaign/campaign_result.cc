@@ -21,6 +21,7 @@ namespace {
 
 constexpr size_t kNamesShownMax = 8;
 constexpr int kNightsMax = 400;
+constexpr char kLacksEntries[] = "the list of faults lacks entries, since a command has failed without a fault";
 
 // Why the campaign shows too little to pass; empty if it shows enough.
 std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaign& campaign) {
@@ -36,11 +37,8 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   if (!campaign.interrupted().empty()) reasons.push_back("it was stopped before its end");
   if (passed == 0 && !is_of_user) reasons.push_back("no plan passed");
   if (unknown > 0) reasons.push_back(absl::StrCat(unknown, " plans could not be decided by a judge"));
-  // Without a duration, only a failure can have kept the list from its end.
-  const FaultList& list = state.tally().list();
-  if (list.done() < list.entries() && state.settings().duration_ms() == 0 && reasons.empty() &&
-      campaign.causes().empty()) {
-    reasons.push_back(absl::StrCat(list.entries() - list.done(), " entries of the list of faults were not judged"));
+  if (const uint32_t entries = state.tally().list().not_judged(); entries > 0 && unknown == 0) {
+    reasons.push_back(absl::StrCat(entries, " entries of the list of faults were not judged"));
   }
   const run::Counters& counters = state.tally().counters();
   if (counters.snapshots_complete() == 0 && counters.snapshots_failed() > 0) {
@@ -52,6 +50,7 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   } else if (is_of_user && passed == 0) {
     reasons.push_back("no plan passed");
   }
+  if (state.list().lacks_entries() && campaign.causes().empty()) reasons.emplace_back(kLacksEntries);
   if (state.missed_size() > 0) {
     const std::vector<std::string> names(state.missed().begin(), state.missed().end());
     const size_t shown = std::min(names.size(), kNamesShownMax);
@@ -85,6 +84,7 @@ void AddPart(const StoredCampaign& state, Campaign* campaign) {
   const bool repeats = plans > 0 && !(settings.guided() && campaign->resumed() > 0) && state.tally().commands().empty();
   const bool has_list = state.tally().has_list();
   if (repeats || has_list) part->set_command(RepeatCommand(settings, has_list ? 0 : plans));
+  if (has_list && !settings.shard().empty()) absl::StrAppend(part->mutable_command(), " --shard=", settings.shard());
   campaign->set_command(part->command());
 }
 
@@ -123,8 +123,13 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
         is_of_user ? "no backup was made, which is no finding: " : "the system could not do what plans asked: ", what,
         " (", times, " times)"));
   }
-  if (state.list().lacks_entries())
-    campaign.add_notes("the list of faults lacks entries, since a run without faults has failed");
+  if (state.list().lacks_entries() && !campaign.causes().empty()) campaign.add_notes(kLacksEntries);
+  if (tally.has_list() && !state.settings().shard().empty()) {
+    campaign.add_notes(absl::StrCat("this was only the part ", state.settings().shard(), " of the list of faults"));
+  }
+  if (tally.has_list() && state.settings().use().faults() == "none") {
+    campaign.add_notes("with --faults=none, the list has only its entries without a fault");
+  }
   if (tally.has_drill() && state.settings().plans() > 0)
     campaign.add_notes("only random plans were run, and not the list of faults");
   std::set<std::string> silent;

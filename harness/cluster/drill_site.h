@@ -50,6 +50,8 @@ class DrillSite {
   }
   // Returns why no such fault can strike in this campaign; empty if it can. NO_FAULT stands for forks of the history.
   virtual std::string WhyNot(plan::Drill::Fault fault) const = 0;
+  // Not empty: a power loss spares some files. What it spoils is a finding, but what it leaves has not held.
+  virtual std::string WhyPowerLossProvesNothing() const { return ""; }
 
   struct Period {
     CommandRun command = {};  // Of an archiving: it has succeeded if the archive command has, for all of the log.

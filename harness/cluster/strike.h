@@ -22,6 +22,7 @@ struct Strike {
   uint64_t number = 0;                                  // the byte of the file, or else the step of the command
   bool is_after = false;                                // It came right after the operation.
   std::string file_system = {};                         // of a power loss
+  bool is_over_leftovers = false;                       // A restore that was killed has come before this one.
   // The highest status with which that program has exited in the command. It tells whether the tool or the script has
   // hidden a failure. nullopt: it was killed, or a server ran it.
   std::optional<uint64_t> program_status = {};

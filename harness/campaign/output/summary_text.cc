@@ -145,7 +145,8 @@ std::string Headline(const Campaign& campaign) {
   const int64_t count = CausesIn(campaign, Cause::NEW) + CausesIn(campaign, Cause::STILL_THERE);
   switch (campaign.verdict()) {
     case Campaign::FINDINGS:
-      return absl::StrCat(Counted(count, "cause", "causes"), " of failure in ", PlansText(campaign), ": ", open, ".",
+      return absl::StrCat(Counted(count, "cause", "causes"), " of failure ",
+                          campaign.backups().has_list() ? "after " : "in ", PlansText(campaign), ": ", open, ".",
                           besides);
     case Campaign::VOID:
       return absl::StrCat("Void, this campaign proves nothing: ", campaign.canary().explanation(),

@@ -120,10 +120,18 @@ class ChoiceSetRun {
     ran.report = Attributed(ran.trial, std::move(report));
     const run::Result& result = ran.report.result();
     const plan::ListEntry entry = progress_.entries(index);
-    if (result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN) return ran;
+    const bool is_judged = result.verdict() != run::Result::BROKEN && result.verdict() != run::Result::UNKNOWN;
+    std::set<uint32_t> unjudged(progress_.unjudged().begin(), progress_.unjudged().end());
+    if (is_judged) unjudged.erase(index);
+    if (!is_judged) unjudged.insert(index);
+    *progress_.mutable_unjudged() = {unjudged.begin(), unjudged.end()};
+    if (!is_judged) return ran;
     if (IsFailure(result) && result.counters().steps() <= entry.shared_steps()) return ran;
     ran.has_missed = !IsFailure(result) && !result.idle_steps().empty();
-    if (ran.has_missed && MoveFault(index, result)) {
+    // A backup that fails without a fault is no finding, but shows none of its places.
+    const bool lacks_places =
+        entry.counts() && result.verdict() == run::Result::PASS && result.counters().snapshots_failed() > 0;
+    if (lacks_places ? ++tries_[index] < kTriesMax : ran.has_missed && MoveFault(index, result)) {
       ran.has_missed = false;
       taken_.erase(index);
       return ran;
@@ -156,10 +164,12 @@ class ChoiceSetRun {
       counted.calls[step] = std::move(calls[step]);
     for (const uint32_t fault : result.drill().possible_faults())
       counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
+    counted.keeps_only_newest = result.drill().keeps_only_newest();
     std::set<std::string> places(progress_.places().begin(), progress_.places().end());
     Add(list_.EntriesAfter(counting, counted, &places));
     *progress_.mutable_places() = {places.begin(), places.end()};
-    if (result.verdict() != run::Result::PASS) progress_.set_lacks_entries(true);
+    if (result.verdict() != run::Result::PASS || result.counters().snapshots_failed() > 0)
+      progress_.set_lacks_entries(true);
   }
 
   const Options& options_;
@@ -192,6 +202,8 @@ absl::Status RunFaultList(const Options& options, const ListScope& scope, const 
       if (progress->entries(i).counts() && std::ranges::count(progress->done(), i) == 0)
         progress->set_lacks_entries(true);
     }
+    earlier->set_not_judged(earlier->not_judged() + progress->unjudged_size());
+    progress->clear_unjudged();
     progress->clear_entries();
     progress->clear_done();
     progress->set_choice_set(progress->choice_set() + 1);
@@ -203,6 +215,7 @@ FaultList CountsOf(const ListProgress& progress) {
   FaultList counts = progress.earlier();
   counts.set_entries(counts.entries() + progress.entries_size());
   counts.set_done(counts.done() + progress.done_size());
+  counts.set_not_judged(counts.not_judged() + progress.unjudged_size());
   const auto counts_entries = [&progress](uint32_t index) {
     return progress.entries(static_cast<int>(index)).counts();
   };

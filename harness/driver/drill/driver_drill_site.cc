@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -25,10 +27,13 @@ namespace {
 using plan::Drill;
 
 constexpr int64_t kShutdownMsMax = 30'000;
+constexpr int64_t kClockPollMs = 10;
 constexpr uintmax_t kKeptBytesMax = 256 << 20;
 constexpr std::streamoff kLogBytesShown = 8'000;
 constexpr const char* kAsideSuffix = ".aside";
 constexpr const char* kOlderSuffix = ".older";
+
+std::time_t SecondOfClock() { return std::chrono::system_clock::to_time_t(std::chrono::system_clock::now()); }
 
 }  // namespace
 
@@ -152,15 +157,27 @@ std::string DriverDrillSite::WhyNot(Drill::Fault fault) const {
 std::string DriverDrillSite::WhyImpossible(Drill::Fault fault) const {
   const bool is_power_loss = fault == Drill::POWER || fault == Drill::POWER_AFTER;
   if (is_power_loss && !has_notifier_) return "sync() can't be caught without a seccomp notifier";
-  if (const std::set<std::string>& unreached = options_.preparation.folders.unreached;
-      is_power_loss && !unreached.empty()) {
-    return absl::StrCat("no power loss reaches your files in ", history::ReadableText(absl::StrJoin(unreached, ", ")),
-                        "; name their folder with --repository");
-  }
   return fault >= Drill::IO_ERROR && repository_ != nullptr ? repository_->why_plain() : "";
 }
 
+std::string DriverDrillSite::WhyPowerLossProvesNothing() const {
+  const std::set<std::string>& unreached = options_.preparation.folders.unreached;
+  if (unreached.empty()) return "";
+  return absl::StrCat("no power loss reaches your files in ", history::ReadableText(absl::StrJoin(unreached, ", ")),
+                      "; remove them if they are temporary, or else name their folder with --repository");
+}
+
 // --- The original
+
+// Scripts name their backups after the time, and nobody runs one twice in a second.
+void DriverDrillSite::AwaitNewSecond() {
+  const WrittenFolders& folders = options_.preparation.folders;
+  const bool has_own_names =
+      repository_->Folders().size() > 1 || !folders.unreached.empty() || keeps_backups_elsewhere_;
+  while (!procedure_.is_recipe && has_own_names && SecondOfClock() == last_backup_second_) {
+    system_->channel().Run(kClockPollMs);
+  }
+}
 
 absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, const plan::Step& step) {
   Period period;
@@ -181,7 +198,9 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action],
                     procedure_.archives && procedure_.has_timelines},
                    backup, possible);
+  AwaitNewSecond();
   if (status.ok()) status = run.Run(&period);
+  last_backup_second_ = SecondOfClock();
   if (!status.ok()) return status;
   if (run.has_restarted_locked_server())
     remarks_.insert("after a backup the database took no writes until it was restarted");
@@ -286,7 +305,7 @@ absl::StatusOr<uint32_t> DriverDrillSite::SaveState() {
   status.Update(RollMachineBack());
   const absl::StatusOr<uint32_t> state = status.ok() ? states_->Save() : status;
   if (!state.ok()) return state;
-  originals_.push_back({.last_transaction = last_transaction_});
+  originals_.push_back({.last_transaction = last_transaction_, .last_backup_second = last_backup_second_});
   if (status = ReturnToState(*state); !status.ok()) return status;
   return state;
 }
@@ -299,6 +318,7 @@ absl::Status DriverDrillSite::ReturnToState(uint32_t state) {
   state_ = state;
   is_as_saved_ = true;
   last_transaction_ = originals_[state].last_transaction;
+  last_backup_second_ = originals_[state].last_backup_second;
   machine_.reset();
   return status;
 }

@@ -5,6 +5,7 @@
 #ifndef HARNESS_DRIVER_DRILL_DRIVER_DRILL_SITE_H_
 #define HARNESS_DRIVER_DRILL_DRIVER_DRILL_SITE_H_
 
+#include <ctime>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -76,6 +77,7 @@ class DriverDrillSite final : public DrillSite {
     return reader_.Contrast(group);
   }
   std::string WhyNot(plan::Drill::Fault fault) const override;
+  std::string WhyPowerLossProvesNothing() const override;
   absl::StatusOr<Period> Perform(uint32_t backup, const plan::Step& step) override;
   absl::StatusOr<CommandRun> List() override;
   absl::Status SetOriginalAside() override;
@@ -95,6 +97,7 @@ class DriverDrillSite final : public DrillSite {
  private:
   // Returns why this machine can't let the fault strike; empty if it can.
   std::string WhyImpossible(plan::Drill::Fault fault) const;
+  void AwaitNewSecond();
   absl::Status Change(uint32_t commands, uint64_t salt, Period* period);
   absl::Status BringOriginalBack();
   absl::Status StartAsOriginal();
@@ -110,6 +113,7 @@ class DriverDrillSite final : public DrillSite {
 
   struct SavedOriginal {
     uint32_t last_transaction = 0;
+    std::time_t last_backup_second = 0;
     std::optional<check::DatabaseState> survey = {};  // after a start from the saved files
   };
 
@@ -131,6 +135,7 @@ class DriverDrillSite final : public DrillSite {
   bool has_notifier_ = true;  // No backup has shown that the machine lacks one.
   bool keeps_backups_elsewhere_ = false;
   uint32_t last_transaction_ = 0;
+  std::time_t last_backup_second_ = 0;  // in which a command last ended
   std::set<std::string> remarks_;
   std::unique_ptr<process::MountedDisk> server_disk_;  // of the restored server; may be null
   std::optional<SavedStates> states_;

@@ -130,13 +130,15 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   return results;
 }
 
-// Makes one backup with the folders of the preparation on the disk. Returns nothing if it fails. Otherwise it returns
-// an empty text, the folders that can lie on the disk, another empty text, and those that can't.
+// Makes two backups with the folders of the preparation on the disk, since the second one also handles the first.
+// Returns nothing if the first one fails. Otherwise it returns how many have succeeded, the folders that can lie on the
+// disk, an empty text, and those that can't.
 Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation& preparation) {
   options.image = preparation.image;
   options.keeps_data = false;
   absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
   if (!system.ok()) return {};
+  const UserBackup* const command = (*system)->user_backup();
   const SharedFolders folders;
   const plan::DrillFaults faults =
       preparation.folders.reached.empty() ? plan::DrillFaults::kNone : plan::DrillFaults::kDefault;
@@ -146,14 +148,24 @@ Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation&
   step.mutable_drill()->set_pace(1'000'000);
   step.mutable_drill()->set_is_calm(true);
   if (!site.Open().ok() || !site.KeepMachine().ok()) return {};
-  const absl::StatusOr<DrillSite::Period> saved = site.Perform(1, step);
-  if (!saved.ok() || !saved->command.succeeded) return {};
-  std::vector<std::filesystem::path> files = site.ChangedFiles();
-  std::erase_if(files, std::not_fn(MayBePartOfBackup));
+  Writes writes;
+  uint32_t made = 0;
+  for (; made < 2; ++made) {
+    const absl::StatusOr<DrillSite::Period> saved = site.Perform(made + 1, step);
+    if (!saved.ok() || !saved->command.succeeded) break;
+    std::ranges::move(command->details().counts.value_or(OperationCounts()).moves, std::back_inserter(writes.moves));
+  }
+  for (const std::filesystem::path& file : site.ChangedFiles()) {
+    if (MayBePartOfBackup(file)) {
+      writes.files.push_back(file);
+    } else if (options.backup.is_durable && MayPointToBackup(file)) {
+      writes.pointers.push_back(file);
+    }
+  }
   std::error_code error;
-  if (!site.RollMachineBack().ok()) return {};
-  const WrittenFolders written = FoldersOf(files, std::filesystem::current_path(error));
-  Texts results = {""};
+  if (made == 0 || !site.RollMachineBack().ok()) return {};
+  const WrittenFolders written = FoldersOf(writes, std::filesystem::current_path(error));
+  Texts results = {absl::StrCat(made)};
   results.insert(results.end(), written.reached.begin(), written.reached.end());
   results.emplace_back();
   results.insert(results.end(), written.unreached.begin(), written.unreached.end());
@@ -172,8 +184,10 @@ absl::Status FindWrittenFolders(const LiveSystem::Options& options, DriverDrillS
   folders = {{results->begin() + 1, between}, {between + 1, results->end()}};
   if (folders.reached.empty()) return absl::OkStatus();
   // A command can't remove or rename a folder in which a disk is mounted, nor link a file across its border.
+  const std::string made = results->front();
   results = InChildProcess(try_backup);
-  if (results.ok() && results->empty()) folders.unreached.merge(std::exchange(folders.reached, {}));
+  if (results.ok() && (results->empty() || results->front() < made))
+    folders.unreached.merge(std::exchange(folders.reached, {}));
   return results.status();
 }
 

@@ -89,13 +89,22 @@ std::vector<std::string> RepositoryDisk::Folders() const {
   return folders;
 }
 
+std::string RepositoryDisk::UsersPath(const std::string& path) const {
+  for (size_t i = 0; i < places_.size(); ++i) {
+    const std::string folder = absl::StrCat("place-", i);
+    if (path == folder || path.starts_with(folder + "/")) return places_[i] + path.substr(folder.size());
+  }
+  return path;
+}
+
 absl::Status RepositoryDisk::CopyPlaces(const std::string& store) {
   for (size_t i = 0; i < places_.size(); ++i) {
     const std::filesystem::path place = places_[i];
     std::error_code error;
     std::filesystem::create_directories(place, error);
-    const auto copy = FolderCopy::Take(place, absl::StrCat(store, "/", i),
-                                       [&](const std::filesystem::path& path) { return IsOfHoldfast(place / path); });
+    const auto copy = FolderCopy::Take(place, absl::StrCat(store, "/", i), [place](const std::filesystem::path& path) {
+      return IsOfHoldfast(place / path);
+    });
     if (!copy.ok()) return copy.status();
     const std::string folder = FolderOfPlace(directory_, i);
     if (absl::Status put = copy->PutBack(folder, folder); !put.ok()) return put;

@@ -43,6 +43,8 @@ class RepositoryDisk {
   std::string real_path() const { return disk_ != nullptr ? disk_->real_path() : directory_; }
   // Returns the folder, and then the places.
   std::vector<std::string> Folders() const;
+  // Returns the name under which a user knows this path of the disk.
+  std::string UsersPath(const std::string& path) const;
   const char* model_name() const { return model_ == process::disk::Model::kXfs ? "XFS" : "ext4"; }
   // Returns null if the folder is a plain one, for the reason that why_plain() gives.
   const process::MountedDisk* disk() const { return disk_.get(); }

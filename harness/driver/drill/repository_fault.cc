@@ -78,7 +78,7 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
              .place = place,
              .program = history::ReadableText(held.kind.program),
              .operation = operation,
-             .path = history::ReadableText(held.path),
+             .path = history::ReadableText(repository_->UsersPath(held.path)),
              .number = held.offset,
              .is_after = is_after};
   switch (options_.fault) {

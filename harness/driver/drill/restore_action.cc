@@ -46,12 +46,14 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
                          .disk = kind == Drill::SERVER_DISK_FULL || kind == Drill::KILL ? parts_.server_disk : nullptr,
                          .meanwhile = [this] { return ExpireMeanwhile(); }});
   UserBackup::Hooks hooks{.on_pause = [&fault] { fault.StandStill(); }, .on_poll = [&fault] { fault.Poll(); }};
+  // A server under test may be set not to sync, and a restore may rely on the files of one that was shut down.
+  if (parts_.server_disk != nullptr) hooks.after_stop = [&] { status.Update(parts_.server_disk->Sync()); };
   // The watch takes time, so it counts only the first restore, and those that are steps of a plan.
   if (kind != Drill::NO_FAULT || !parts_.counted->system_calls || drill.action() == Drill::RESTORE) {
     hooks.watch = parts_.counted->WatchFor(call ? Drill::NO_FAULT : kind, drill, &system_);
   }
   absl::StatusOr<CommandRun> run = parts_.commands->Run(parts_.commands->Restore(target), hooks);
-  if (!run.ok()) return run.status();
+  if (status.Update(run.status()); !status.ok()) return status;
   DrillSite::Restored restored{.command = *std::move(run)};
   CommandRun& command = restored.command;
   for (const Description::Hazard& hazard : system_.description().hazards()) {
@@ -107,7 +109,7 @@ absl::Status RestoreAction::ExpireMeanwhile() {
 // What a server that runs has made durable is its own matter.
 absl::Status RestoreAction::CutPowerOfServer(CommandRun* command) {
   if (!command->succeeded || parts_.server_disk == nullptr || system_.nodes().IsUp(1)) return absl::OkStatus();
-  command->strike = {.file_system = "XFS"};
+  command->strike = {.file_system = "XFS", .is_over_leftovers = step_.drill().at_permille() > 0};
   return parts_.server_disk->LosePower(step_.salt());
 }
 

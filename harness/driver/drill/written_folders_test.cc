@@ -20,7 +20,7 @@ class WrittenFoldersTest : public InFolder {
       Write(path, "");
     std::filesystem::resize_file(At("large/old.sql"), 1 << 30);
   }
-  WrittenFolders Of(const std::string& file) const { return FoldersOf({At(file)}, At("project")); }
+  WrittenFolders Of(const std::string& file) const { return FoldersOf({.files = {At(file)}}, At("project")); }
 };
 
 TEST_F(WrittenFoldersTest, ASmallFolderIsReachedAsAWhole) {
@@ -38,7 +38,25 @@ TEST_F(WrittenFoldersTest, InALargeFolderOnlyANewOneWithAFixedNameIs) {
 
 TEST_F(WrittenFoldersTest, NoFolderLiesInAnother) {
   Write("small/inner/old.sql", "");
-  EXPECT_THAT(FoldersOf({At("small/inner/a"), At("small/b")}, At("project")).reached, ElementsAre(At("small")));
+  EXPECT_THAT(FoldersOf({.files = {At("small/inner/a"), At("small/b")}}, At("project")).reached,
+              ElementsAre(At("small")));
+}
+
+TEST_F(WrittenFoldersTest, NoBorderLiesBetweenFoldersThatTheCommandMovesFilesAcross) {
+  const auto of_move_in = [this](const std::string& top) {
+    for (const char* path : {"/new/kept", "/current/kept"}) Write(top + path, "");
+    return FoldersOf({.files = {At(top + "/current/db")}, .moves = {{At(top + "/new"), At(top + "/current")}}},
+                     At("project"));
+  };
+  EXPECT_THAT(of_move_in("small").reached, ElementsAre(At("small")));
+  EXPECT_THAT(of_move_in("large").reached, IsEmpty());
+  EXPECT_THAT(of_move_in("large").unreached, ElementsAre(At("large/current")));
+}
+
+TEST_F(WrittenFoldersTest, APointerIsReachedOnlyWhereThatIsPossible) {
+  const WrittenFolders folders = FoldersOf({.pointers = {At("small/latest"), At("large/latest")}}, At("project"));
+  EXPECT_THAT(folders.reached, ElementsAre(At("small")));
+  EXPECT_THAT(folders.unreached, IsEmpty());
 }
 
 TEST_F(WrittenFoldersTest, LogsCachesAndLocksAreNoBackups) {

@@ -342,12 +342,14 @@ bool UserBackup::Crash() {
 }
 
 void UserBackup::StopServers() {
+  const size_t stopped_before = stopped_.size();
   if (hooks_.before_stop) hooks_.before_stop();
   for (uint32_t n = 1; n <= system_->nodes().size(); ++n) {
     if (!system_->nodes().IsUp(n)) continue;
     system_->nodes().Terminate(n, kCommandStopMs);
     stopped_.push_back(n);
   }
+  if (hooks_.after_stop && stopped_.size() > stopped_before) hooks_.after_stop();
 }
 
 absl::Status UserBackup::StartServers() {

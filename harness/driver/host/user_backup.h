@@ -76,6 +76,7 @@ class UserBackup {
     std::function<void()> on_pause = nullptr;     // The same for the fault CommandFault::kPause.
     std::function<void()> on_idle = nullptr;      // Called every few milliseconds while the servers run.
     std::function<void()> before_stop = nullptr;  // The servers are about to be stopped or killed.
+    std::function<void()> after_stop = nullptr;   // The command has shut down servers that ran.
     std::function<void()> after_image = nullptr;  // The command waits for the image that was just made.
     std::function<void()> on_poll = nullptr;      // Called every few milliseconds.
     bool asks_for_checkpoints = true;             // during a backup

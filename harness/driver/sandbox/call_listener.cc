@@ -23,11 +23,12 @@ constexpr uint32_t kArchitecture = AUDIT_ARCH_X86_64;
 #endif
 // The syncs come first.
 constexpr std::array kWatchedCalls = {
-    SYS_sync,       SYS_syncfs, SYS_connect,         SYS_sendto,   SYS_sendmsg,    SYS_openat,
-    SYS_openat2,    SYS_write,  SYS_writev,          SYS_pwrite64, SYS_pwritev,    SYS_pwritev2,
-    SYS_getdents64, SYS_splice, SYS_copy_file_range, SYS_sendfile, SYS_exit_group,
+    SYS_sync,     SYS_syncfs,     SYS_connect,    SYS_sendto,    SYS_sendmsg,
+    SYS_openat,   SYS_openat2,    SYS_write,      SYS_writev,    SYS_pwrite64,
+    SYS_pwritev,  SYS_pwritev2,   SYS_getdents64, SYS_splice,    SYS_copy_file_range,
+    SYS_sendfile, SYS_exit_group, SYS_renameat,   SYS_renameat2, SYS_linkat,
 #ifdef SYS_open
-    SYS_open,
+    SYS_open,     SYS_rename,     SYS_link,
 #endif
 };
 constexpr uint8_t kSyncCalls = 2;

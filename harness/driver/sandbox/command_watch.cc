@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <iomanip>
 #include <sstream>
+#include <system_error>
 #include <utility>
 
 #include "harness/driver/sandbox/answered_calls.h"
@@ -23,6 +24,7 @@ constexpr uint64_t kPageBytes = 4096;
 // After so many holds the distance between two grows by the pace, which bounds the time of a command with many steps.
 constexpr uint64_t kHoldsPerStride = 32;
 constexpr uint32_t kNumberedConnections = 3;
+constexpr size_t kMovesMax = 1'000;
 // A program that passes less through pipes, such as `date`, gives a name or a message, and no data of the backup.
 constexpr uint64_t kPipedBytesMin = 64 << 10;
 
@@ -112,7 +114,16 @@ int CommandWatch::OnCall(const seccomp_notif& call) {
     case SYS_open:
       OnOpen(thread, AT_FDCWD, argument[0]);
       return 0;
+    case SYS_rename:
+    case SYS_link:
+      OnMove(thread.PathAt(AT_FDCWD, argument[0]), thread.PathAt(AT_FDCWD, argument[1]));
+      return 0;
 #endif
+    case SYS_renameat:
+    case SYS_renameat2:
+    case SYS_linkat:
+      OnMove(thread.PathAt(file(0), argument[1]), thread.PathAt(file(2), argument[3]));
+      return 0;
     case SYS_openat:
     case SYS_openat2:
       OnOpen(thread, file(0), argument[1]);
@@ -142,6 +153,17 @@ void CommandWatch::OnOpen(const CallingThread& thread, int folder, uint64_t path
   const std::string path = thread.PathAt(folder, path_address);
   if (path.empty() || !path.starts_with(options_.data_prefix)) return;
   OnStep(thread, -1, /*is_connection=*/false, Count({thread.Program(), "open-data", "*"}));
+}
+
+void CommandWatch::OnMove(const std::filesystem::path& from, const std::filesystem::path& to) {
+  if (from.parent_path() == to.parent_path() || moves_.size() >= kMovesMax) return;
+  std::error_code error;
+  const std::string source = std::filesystem::canonical(from.parent_path(), error);
+  const std::string target = std::filesystem::canonical(to.parent_path(), error);
+  struct stat one {};
+  struct stat other {};
+  if (stat(source.c_str(), &one) != 0 || stat(target.c_str(), &other) != 0) return;
+  if (one.st_dev == other.st_dev && one.st_dev != disk_) moves_.emplace(source, target);
 }
 
 int CommandWatch::OnOutput(const CallingThread& thread, Output output) {
@@ -229,6 +251,7 @@ void CommandWatch::SendCounts() const {
     Send({"kind", kind.program, kind.operation, kind.shape, std::to_string(count)});
   }
   for (const auto& [program, status] : statuses_) Send({"exited", program, std::to_string(status)});
+  for (const auto& [source, target] : moves_) Send({"moved", source, target});
   Send({"counted", std::to_string(counts_[kStep]), std::to_string(counts_[kLongWrite]),
         std::to_string(counts_[kShortWrite])});
 }

@@ -11,8 +11,8 @@
 //
 // The watch lives in the program holdfast-command, and sends packets to Holdfast, whose words end with NUL bytes. After
 // "hold" or "strike" it waits for one byte, which is '1' if that was done. It sends "struck PROGRAM FILE NUMBER" when
-// its fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT", "exited PROGRAM STATUS" and "counted
-// STEPS LONG_WRITES SHORT_WRITES".
+// its fault has struck. At the end come "kind PROGRAM OPERATION SHAPE COUNT", "exited PROGRAM STATUS", "moved FOLDER
+// FOLDER" and "counted STEPS LONG_WRITES SHORT_WRITES".
 
 #ifndef HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_
 #define HARNESS_DRIVER_SANDBOX_COMMAND_WATCH_H_
@@ -24,10 +24,13 @@
 #include <array>
 #include <compare>
 #include <cstdint>
+#include <filesystem>
 #include <initializer_list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/driver/sandbox/calling_thread.h"
@@ -84,6 +87,7 @@ class CommandWatch {
   int OnWrite(const CallingThread& thread, Output output, const struct stat& info);
 
   void OnOpen(const CallingThread& thread, int folder, uint64_t path_address);
+  void OnMove(const std::filesystem::path& from, const std::filesystem::path& to);
   void OnRequest(const CallingThread& thread, int socket, ino_t inode);
   // `is_due`: it is the call of the fault's kind.
   void OnStep(const CallingThread& thread, int socket, bool is_connection, bool is_due);
@@ -104,8 +108,9 @@ class CommandWatch {
   // The sockets that were connected, each with the shape of its requests from the first of these on.
   std::map<ino_t, std::string> connections_;
   std::map<std::string, uint32_t> connections_of_program_;
-  std::map<std::string, uint64_t> piped_bytes_;  // by program
-  std::map<std::string, uint64_t> statuses_;     // the highest with which each program has exited
+  std::map<std::string, uint64_t> piped_bytes_;          // by program
+  std::map<std::string, uint64_t> statuses_;             // the highest with which each program has exited
+  std::set<std::pair<std::string, std::string>> moves_;  // as in OperationCounts
   uint64_t holds_ = 0;
   uint64_t next_hold_ = 0;  // as a count of steps
   bool has_struck_ = false;

@@ -233,7 +233,9 @@ UserCommand::Request UserCommand::Take(const std::string& packet) {
     kind.set_nth(number(4));
   }
   if (what == "exited") counting_.statuses[history::ReadableText(words[1])] = number(2);
-  if (what == "counted") counts_ = {number(1), number(2), number(3), counting_.kinds, counting_.statuses};
+  if (what == "moved") counting_.moves.emplace_back(words[1], words[2]);
+  if (what == "counted")
+    counts_ = {number(1), number(2), number(3), counting_.kinds, counting_.statuses, counting_.moves};
   return what == "hold" ? Request::kHold : what == "strike" ? Request::kStrike : Request::kNone;
 }
 

@@ -38,6 +38,8 @@ struct OperationCounts {
   uint64_t short_writes = 0;
   std::vector<plan::Drill::Call> kinds = {};      // each with its count as `nth`
   std::map<std::string, uint64_t> statuses = {};  // the highest with which each program has exited
+  // Files were renamed or linked from the first folder to the second. Both are on one file system, other than the disk.
+  std::vector<std::pair<std::string, std::string>> moves = {};
 };
 
 // Where the fault of a watch has struck.

@@ -22,6 +22,8 @@ constexpr uint64_t kLosesSome = 2;
 
 // Tools that alternate between full and incremental backups have begun their second chain by then.
 constexpr uint32_t kBackupsBeforeExpiry = 5;
+// With those of the history, these are more than scripts usually keep.
+constexpr size_t kBackupsForRotation = 10;
 constexpr uint32_t kUnreachedPace = 1'000'000;
 constexpr uint32_t kNativeCommands = 24;
 
@@ -192,6 +194,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   // first.
   std::vector<ListEntry> entries;
   std::set<std::pair<Drill::Action, Drill::Target>> met;
+  std::set<std::pair<Drill::Action, Drill::Fault>> struck;
   for (auto step = counted.calls.rbegin(); step != counted.calls.rend(); ++step) {
     const auto& [index, calls] = *step;
     const Drill& drill = history_[index].drill();
@@ -210,10 +213,15 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
                                     .second;
       });
       if (kinds.empty() && !all.empty() && needs_each_rule) kinds = {all.front()};
-      uint32_t rank = 0;
+      // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
+      uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
+      bool goes_on =
+          !restores && drill.action() != Drill::ARCHIVE && (rule.fault != Drill::POWER || procedure_.is_durable);
       for (const Drill::Call& kind : kinds) {
         for (const uint32_t permille : PermillesOf(rule.occurrences, samples_, kind.nth())) {
           entries.push_back(EntryOf(index, ++rank, {StruckStep(history_[index], rule, kind, permille)}));
+          if (goes_on) *entries.back().add_steps() = CalmStep(Drill::BACKUP);
+          goes_on &= !procedure_.is_recipe;
         }
       }
     }
@@ -221,6 +229,9 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   const bool is_through = counted.calls.contains(counting.shared_steps() + counting.steps_size() - 1);
   if (CountsLast(counting) || !is_through) return entries;
   std::ranges::move(Situations(counted.possible), std::back_inserter(entries));
+  if (counted.keeps_only_newest) {
+    entries.push_back(EntryOf(first_part_, 2, std::vector<Step>(kBackupsForRotation, CalmStep(Drill::BACKUP))));
+  }
   entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
   return entries;
 }

@@ -2,8 +2,9 @@
 //
 // The *history* is a short plan without faults. Runs of it count the operations of each step, which give the *places*:
 // each kind of operation of each program on each kind of file or connection, at its first and its last occurrence. An
-// entry repeats the history up to one step, and adds one fault to that step. Further entries bring about situations
-// that have no place, such as a failover.
+// entry repeats the history up to one step, and adds one fault to that step. A further backup shows what the fault
+// has left behind: it follows each fault of a pair, and the first of each sort in the far longer list of a recipe.
+// Other entries bring about situations that have no place, such as a failover.
 //
 // A place that an earlier step or an earlier set of choices had gets no further entries. Each step and each set still
 // meets each fault at each operation once.
@@ -30,6 +31,7 @@ struct CountedHistory {
   // The operations of each step that was carried out without a finding, by its index. `nth` is their count.
   std::map<uint32_t, std::vector<Drill::Call>> calls;
   std::set<Drill::Fault> possible;  // on this machine and with these flags. NO_FAULT stands for forks of the history.
+  bool keeps_only_newest = false;   // A pair keeps its backups in a place of its own, and may rotate them there.
 };
 
 class FaultList {

@@ -80,7 +80,7 @@ TEST(FaultListTest, EachProgramAndEachOperationIsStruck) {
                             "CUT at dump request 1, last", "LAST_WRITE at gzip append #.new, last",
                             "FULL_DISK at gzip any-write #.new, first", "IO_ERROR at gzip close #.new, last",
                             "KILL after mv rename #.gz, last", "KILL at mv rename #.gz, first"}) {
-    EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP ", entry)));
+    EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP ", entry, "; BACKUP")));
   }
   EXPECT_THAT(names, Contains("step 3: RESTORE NAME IO_ERROR at cat open #.gz, last"));
   EXPECT_THAT(names, Not(Contains(HasSubstr("close #.new, first"))));

@@ -146,6 +146,9 @@ class DrillKind final : public StepKind {
     return absl::StrCat(drill.changes() > 0 ? absl::StrCat("send ", drill.changes(), " native commands, ") : "",
                         DrillActionText(drill), ListingText(drill.listing()), during(drill.fault()),
                         drill.action() == Drill::BACKUP ? ", and later restore on a new server" : "",
+                        drill.restore_fault() == Drill::POWER_AFTER && drill.at_permille() > 0
+                            ? ", over the files of a restore that was killed"
+                            : "",
                         during(drill.restore_fault()));
   }
 

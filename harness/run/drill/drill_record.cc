@@ -71,7 +71,7 @@ std::optional<DrillRecord::Done> DrillRecord::Perform(const plan::Step& step) {
   if (is_struck && !command.succeeded) CountReported(SituationOfFault(drill));
   if (!is_struck && (drill.has_call() || drill.is_calm()) && drill.fault() != plan::Drill::NO_FAULT)
     NoteIdle("its fault did not strike");
-  KeepCalls(step, done.outcome.calls);
+  if (command.succeeded || is_struck || !is_backup) KeepCalls(step, done.outcome.calls);
   check::BackupSeen& seen = done.outcome.seen;
   seen.backup = done.backup;
   counters()->set_transactions(counters()->transactions() + seen.transactions.size());
@@ -161,6 +161,18 @@ void DrillRecord::Report(check::Violation violation) {
   *result_.add_violations() = ToRecord(violation);
 }
 
+void DrillRecord::WithdrawPowerLosses(const std::string& why) {
+  for (const plan::Drill::Fault fault : {plan::Drill::POWER, plan::Drill::POWER_AFTER}) {
+    plan::Drill drill;
+    drill.set_fault(fault);
+    DrillTally::Row* const row = RowOf(SituationOfFault(drill), tally());
+    row->clear_held();
+    row->clear_reported();
+    row->set_why_not(why);
+  }
+  if (site_->Procedure().is_durable) Remark("warning: --durable is not proven, since " + why);
+}
+
 Result DrillRecord::Conclude() {
   counters()->set_plans(1);
   for (const std::string& remark : site_->Remarks()) Remark(remark);
@@ -171,6 +183,7 @@ Result DrillRecord::Conclude() {
   for (int fault = plan::Drill::Fault_MIN; fault <= plan::Drill::Fault_MAX; ++fault) {
     if (site_->WhyNot(static_cast<plan::Drill::Fault>(fault)).empty()) tally()->add_possible_faults(fault);
   }
+  if (const std::string why = site_->WhyPowerLossProvesNothing(); !why.empty()) WithdrawPowerLosses(why);
   if (options_->keep_timeline) result_.set_timeline(history_->timeline + site_->Logs());
   result_.set_verdict(!result_.violations().empty() ? Result::FAIL
                       : history_->has_restore       ? Result::PASS

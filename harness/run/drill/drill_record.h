@@ -83,6 +83,7 @@ class DrillRecord {
  private:
   std::vector<check::ObjectDifference> Contrast(const check::ObjectDifference& group);
   void CountBackup(const CommandRun& command, bool is_disturbed);
+  void WithdrawPowerLosses(const std::string& why);
   uint32_t step() const { return static_cast<uint32_t>(result_.counters().steps()); }
 
   DrillSite* const site_;

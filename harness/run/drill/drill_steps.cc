@@ -142,6 +142,7 @@ void DrillSteps::NoteBackup(uint32_t number, const DrillRecord::Done& done, cons
   model().OnBackup(number, done.period, command.lines.back());
   if (!done.outcome.is_elsewhere) return;
   targets_.OnOnlyNewestKept();
+  record_->tally()->set_keeps_only_newest(true);
   record_->Remark("--save leaves $HOLDFAST_BACKUP empty, so only its newest backup was restored");
 }
 

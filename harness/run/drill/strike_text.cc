@@ -69,7 +69,8 @@ std::string StrikeText(const Strike& strike) {
   switch (strike.fault) {
     case Drill::POWER_AFTER:
       return absl::StrCat("the power went right after ",
-                          strike.action == Drill::BACKUP    ? "a backup"
+                          strike.is_over_leftovers ? "the restore, which ran over the files of one that was killed"
+                          : strike.action == Drill::BACKUP  ? "a backup"
                           : strike.action == Drill::RESTORE ? "the restore"
                           : strike.action == Drill::EXPIRE  ? "an expiry"
                                                             : "an archiving",

@@ -30,6 +30,7 @@ DEFECTS = {
     "barman-other-history": barman_defects.other_history,
     "pgbackrest-other-history": pgbackrest_defects.other_history,
     "pgbackrest-unreadable-segment": pgbackrest_defects.unreadable_segment,
+    "pgbackrest-delta-not-synced": pgbackrest_defects.delta_not_synced,
 }
 
 

@@ -17,16 +17,16 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "mariadb"))
 
-from scratch_server import Failed, Server, cleanup, run  # noqa: E402
+from scratch_server import Failed, Server, cleanup, restore, run  # noqa: E402
 
 Outcome = tuple[str, str]  # what was expected, and what came out
 COUNT = "SELECT COUNT(*), 'rows' FROM t"
 
 
-def fails_under(call: str, fault: str, path: str, *words: str) -> bool:
+def fails_under(call: str, fault: str, path: str, *words: str, in_all_threads: bool = True) -> bool:
     """Runs a command in which this system call on this file meets a fault, such as error=EIO. Returns whether the command fails."""
-    done = subprocess.run(["strace", "--follow-forks", "--quiet=all", "--output=calls", f"--trace={call}", f"--inject={call}:{fault}",
-                           f"--trace-path={os.path.abspath(path)}", *words], capture_output=True, check=False)
+    done = subprocess.run(["strace", *["--follow-forks"] * in_all_threads, "--quiet=all", "--output=calls", f"--trace={call}",
+                           f"--inject={call}:{fault}", f"--trace-path={os.path.abspath(path)}", *words], capture_output=True, check=False)
     if "INJECTED" not in Path("calls").read_text():
         raise Failed(f"no {call} of {path} has met the fault")
     return done.returncode != 0
@@ -64,7 +64,21 @@ def binlog_ignores_full_disk(control: bool) -> Outcome:
     return "the copy fails", f"the copy and its replay succeed, and the table of 200 rows has {server.sql(COUNT)}"
 
 
+def backup_ignores_last_write(control: bool) -> Outcome:
+    """The write of the last page of Aria's log fails, which the main thread makes. In the control the earlier ones fail too."""
+    server = with_rows()
+    if fails_under("write", "error=EIO", "backup/aria_log.00000001", "mariadb-backup", *server.login, "--backup", "--target-dir=backup",
+                   in_all_threads=control):
+        return "the backup fails", "the backup fails"
+    try:
+        restore("backup")
+    except Failed as error:
+        return "the backup fails", f"the backup succeeds, and can't be restored: {error}"
+    return "the backup restores", "the backup restores"
+
+
 DEFECTS = {
+    "mariadb-backup-last-write": backup_ignores_last_write,
     "mydumper-last-write": mydumper_last_write,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
 }

@@ -1,10 +1,11 @@
 """Defects of pgBackRest, for defects.py."""
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
-from scratch_server import result_or_error
-from scratch_tools import Backrest, Outcome, commit, return_to_older_files
+from scratch_server import Failed, result_or_error, run
+from scratch_tools import Backrest, Outcome, commit, return_to_older_files, status_of, with_fault
 
 
 def other_history(control: bool) -> Outcome:
@@ -27,3 +28,19 @@ def unreadable_segment(control: bool) -> Outcome:
         (file,) = Path("repo/archive").rglob(segments[1] + "-*")
         file.chmod(0)
     return "one two three", tool.restore()
+
+
+def delta_not_synced(control: bool) -> Outcome:
+    """A restore is killed before it syncs a file that it has written, and is repeated with --delta. The control removes the file."""
+    tool = Backrest()
+    commit(tool.server, "one")
+    tool.run("backup")
+    file = os.path.abspath("restored/" + tool.server.sql("SELECT pg_relation_filepath('t')"))
+    restore = [*tool.words, f"--pg1-path={os.getcwd()}/restored", "restore"]
+    if status_of(*with_fault("fsync", "error=EIO:signal=KILL", file), *restore) == 0:
+        raise Failed("the fault has not struck")
+    if control:
+        os.remove(file)
+    run("strace", "--follow-forks", "--output=calls", "--decode-fds=path", "--trace=fsync,fdatasync,syncfs,sync", *restore, "--delta")
+    calls = Path("calls").read_text()
+    return "a sync", "a sync" if f"<{file}>" in calls or " syncfs(" in calls or " sync(" in calls else "no sync"

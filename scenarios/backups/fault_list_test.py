@@ -1,0 +1,68 @@
+#!/usr/bin/python3
+"""Property: the list of faults finds the mistakes of scripts that keep backups in folders of their own, and passes right ones.
+
+Usage: fault_list_test.py HOLDFAST [TEST...]
+"""
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+from verdicts import DISK, SANDBOX, need_abilities, need_system, status_of
+
+HOLDFAST = Path(sys.argv.pop(1)).resolve()
+DUMP = """copy=$(mktemp); trap 'rm -f $copy' EXIT; sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"; gzip -1 <$copy"""
+LOAD = """"$HOLDFAST_STOP"; rm -f "$SQLITE_DATABASE"{,-wal,-shm,-journal}; gunzip >"$SQLITE_DATABASE" """
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self) -> None:
+        need_system(str(HOLDFAST), "sqlite")
+        need_abilities(str(HOLDFAST), SANDBOX, DISK)
+        self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in ("working", "store/new", "store/current", "index"):
+            (self.top / folder).mkdir(parents=True)
+        self.store = self.top / "store"
+
+    def verdict(self, status: int, save: str, restored_file: str, *flags: str) -> str:
+        """Both commands get the folder of the backups as $S."""
+        head = f"set -euo pipefail; S={self.store}; "
+        done = subprocess.run([str(HOLDFAST), "run", "--system=sqlite", f"--save={head}{save}", f"--restore={head}{LOAD} <{restored_file}",
+                               "--jobs=2", "--no-minimize", "--repeat=0", "--keep-going=1", "--out=out", *flags],
+                              cwd=self.top / "working", text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, status, done.stdout)
+        self.assertEqual(list(self.store.rglob("*.gz")), [])
+        return done.stdout
+
+    def test_a_rename_between_two_folders_stays_atomic(self) -> None:
+        output = self.verdict(0, f"{DUMP} >$S/new/db.gz; mv $S/new/db.gz $S/current/db.gz", "$S/current/db.gz")
+        self.assertRegex(output, r"No failure in (\d+) of \1 entries")
+        self.assertRegex(output, "a write or sync fails +held in")
+
+    def test_the_finding_of_an_overwritten_backup_keeps_its_file(self) -> None:
+        self.assertIn(f"{self.store}/db.gz", self.verdict(1, f"{DUMP} >$S/db.gz", "$S/db.gz"))
+        with tarfile.open(next(self.top.glob("working/out/findings/*/evidence/backup.tar.gz"))) as archive:
+            self.assertIn("db.gz", [Path(name).name for name in archive.getnames()])
+
+    def test_a_lock_that_a_failure_leaves_is_found(self) -> None:
+        save = f"[ ! -e $S/lock ] || exit 0; touch $S/lock; {DUMP} >$S/part; mv $S/part $S/db.gz; rm $S/lock"
+        self.assertIn("too old", self.verdict(1, save, "$S/db.gz").replace("-", " "))
+
+    def test_a_rotation_that_removes_the_newest_backup_is_found(self) -> None:
+        save = f"{DUMP} >$S/part; mv $S/part $S/$(date +%s).gz; ls $S/*.gz | tail -n +6 | xargs -r rm"
+        self.assertIn("too old", self.verdict(1, save, '"$(ls $S/*.gz | tail -n 1)"', "--faults=none").replace("-", " "))
+
+    def test_a_command_that_works_only_once_does_not_pass(self) -> None:
+        save = f"[ ! -e $S/db.gz ]; {DUMP} >$S/part; mv $S/part $S/db.gz"
+        self.assertIn("a command has failed without a fault", self.verdict(3, save, "$S/db.gz", "--faults=none"))
+
+    def test_a_pointer_that_is_not_synced_is_found(self) -> None:
+        latest = self.top / "index/latest"
+        save = f"file=$S/$(date +%s).gz; {DUMP} >$file; sync $file $S; echo $file >{latest}.new; mv {latest}.new {latest}"
+        self.assertIn("the power went", self.verdict(1, save, f'"$(cat {latest})"', "--durable"))
+
+
+if __name__ == "__main__":
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))
