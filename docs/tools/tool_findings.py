@@ -24,6 +24,8 @@ FINDINGS = [
             "backup-tools.md#mydumper-last-write"),
     Finding("mariadb-binlog", "after the disk was full at the write to \\S+ at byte \\d+ by mariadb-binlog", ["archiving disturbed"],
             "backup-tools.md#mariadb-binlog-full-disk"),
+    Finding("mariadb-backup", r"exits with 0 although [^\n]*aria_log\.", ["a write or sync fails"],
+            "backup-tools.md#mariadb-backup-last-write"),
     Finding("sqlite-dump", "exits with 0 although the disk was full", ["disk full at a file's end", "disk full"],
             "sqlite.md#dump-full-disk"),
     # No fault is needed, so the defect shows in whatever situation a plan has reached.
@@ -36,5 +38,6 @@ FINDINGS = [
 SCRIPTED = {
     ("pgbackrest", "2.60.0", "server returns to older files"): "backup-tools.md#pgbackrest-other-history",
     ("pgbackrest", "2.60.0", "restore: a file can't be read"): "backup-tools.md#pgbackrest-unreadable-segment",
+    ("mariadb-backup", "10.11.19", "a write or sync fails"): "backup-tools.md#mariadb-backup-last-write",
     ("barman", "3.20.1", "server returns to older files"): "backup-tools.md#barman-other-history",
 }

@@ -77,7 +77,8 @@ def run_campaigns(holdfast: str, duration: str, programs: list[Path], folder: Pa
         (needs,) = re.findall(r"^needs: (\[.*\])", (RECIPES / recipe / "recipe.textproto").read_text(), re.MULTILINE)
         own = [path for path in programs if any((path / "bin" / name).exists() for name in json.loads(needs))]
         done = subprocess.run([holdfast, "run", f"--recipe={RECIPES / recipe}", f"--duration={duration}", "--no-minimize",
-                               "--repeat=0", f"--out={folder / recipe}", *(f"--programs={path}" for path in own[:1])], check=False)
+                               "--plans=1000000", "--repeat=0", f"--out={folder / recipe}",
+                               *(f"--programs={path}" for path in own[:1])], check=False)
         if done.returncode not in (0, 1):
             sys.exit(f"the campaign of {recipe} has ended with status {done.returncode}")
 

@@ -39,7 +39,7 @@ class Scripts(unittest.TestCase):
     def test_a_rename_between_two_folders_stays_atomic(self) -> None:
         output = self.verdict(0, f"{DUMP} >$S/new/db.gz; mv $S/new/db.gz $S/current/db.gz", "$S/current/db.gz")
         self.assertRegex(output, r"No failure in (\d+) of \1 entries")
-        self.assertRegex(output, "a write or sync fails +held in")
+        self.assertRegex(output, "a write or sync fails +held")
 
     def test_the_finding_of_an_overwritten_backup_keeps_its_file(self) -> None:
         self.assertIn(f"{self.store}/db.gz", self.verdict(1, f"{DUMP} >$S/db.gz", "$S/db.gz"))

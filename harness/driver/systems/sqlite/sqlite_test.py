@@ -178,7 +178,7 @@ class Pairs(unittest.TestCase):
 
     def test_the_right_pair_reports_a_full_disk(self) -> None:
         verdicts.expect_pass(self.run_pair("-eu", FULL_AT_SYSTEM_CALL, FULL_IN_REPOSITORY),
-                             "rows +held in 1 restore", "disk full +held: the command reported the failure 2 times")
+                             "rows +held in 3 restores", "disk full +held in 2 restores; the command reported the failure 2 times")
 
     def test_the_wrong_pair_hides_a_full_disk(self) -> None:
         finding = Finding("backup.hides-failure", "although the disk was full at the write to snapshot-2/db at byte 0 by cp")
