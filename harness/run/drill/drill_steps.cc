@@ -114,7 +114,8 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (!is_restored || (is_struck && procedure_.archives)) RestoreLatest();
   // A pair has no latest state, and what comes closest to it is the last backup that has succeeded.
   const std::vector<Backup> backups = model().Restorable();
-  if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period) {
+  if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period &&
+      !targets_.IsChecked(backups.back())) {
     targets_.Restore(backups.back(), {});
   }
 }

@@ -37,9 +37,9 @@ bool RestoreTargets::Restore(const Backup& backup, const Options& options) {
 }
 
 bool RestoreTargets::IsRefused(const Backup& backup) {
-  if (!procedure_.restores_names || Recall({plan::Drill::NAME, backup.number})) return false;
-  const std::optional<RestoreCheck::Attempt> attempt = Run(CaseOf(backup));
-  return attempt && !attempt->restored.command.succeeded;
+  Case one = CaseOf(backup);
+  one.may_keep_failing = true;
+  return procedure_.restores_names && !Check(std::move(one), {}) && !record_->has_stopped();
 }
 
 bool RestoreTargets::Restore(const Mark& mark, const Options& options) {
@@ -142,6 +142,10 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     attempt = Run(one);
   }
   if (!attempt) return false;
+  if (one.may_keep_failing && !attempt->restored.command.succeeded) {
+    const std::optional<RestoreCheck::Attempt> again = Run(one);
+    if (!again || !again->restored.command.succeeded) return false;
+  }
   if (one.may_refuse && !attempt->restored.command.succeeded) {
     record_->Remark("a replay was refused while the newest backup lay on an abandoned timeline, which is no finding");
     return false;

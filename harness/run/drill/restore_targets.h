@@ -57,7 +57,8 @@ class RestoreTargets {
   bool Restore(const Backup& backup, const Options& options);
   bool Restore(const Mark& mark, const Options& options);
   bool RestoreLatest(const Options& options);
-  // Restores the backup, and returns whether the command has failed, which is no finding here.
+  // Restores the backup, and returns whether the command keeps failing, which is no finding here. A single failure is
+  // one.
   bool IsRefused(const Backup& backup);
   // Lists the backups, if the recipe can.
   void List();
@@ -94,6 +95,7 @@ class RestoreTargets {
     std::vector<Situation> circumstances;
     bool may_refuse = false;  // No replay leads from the backup that the recipe is likely to choose to the target.
     std::optional<Backup> backup = {};
+    bool may_keep_failing = false;
   };
 
   Moment Now() const { return {events_.size(), record_->backups()}; }
