@@ -301,9 +301,9 @@ WRONG: list[Case] = [
          mistake="The script does not wait for the end of BGSAVE, so it can copy the dump of an earlier time.",
          source=GITHUB + "redis/redis/issues/9179",
          finding=Finding("restore.too-old", "the earlier backup 1", plan(BACKUP, BACKUP), searched=("backup.hides-failure",)),
-         # The first backup is complete. From then on the server takes ten minutes for each key.
-         forced_save=sh(f'if [ -e "$HOLDFAST_DIR/dump.rdb" ]; then {REDIS} BGSAVE; else',
-                        f"  {REDIS} SAVE; {REDIS} CONFIG SET rdb-key-save-delay 600000000", "fi", RDB_COPY)),
+         # The first backup is complete. In later ones the server takes ten minutes for each key.
+         forced_save=sh(f'if [ ! -e "$HOLDFAST_DIR/dump.rdb" ]; then {REDIS} SAVE; else',
+                        f"  {REDIS} CONFIG SET rdb-key-save-delay 600000000; {REDIS} BGSAVE", "fi", RDB_COPY)),
     Case("redis-no-times-to-live", "redis",
          sh(KEYS_AS_COMMANDS, f'{REDIS} --raw EVAL "$lua" 0{TO_GZIP}'),
          sh(f'gunzip <"$HOLDFAST_BACKUP/dump.gz" | {REDIS} --pipe'),
