@@ -110,7 +110,7 @@ def faults_page() -> str:
     parts = ["A step of [a plan](../plans.md) injects a fault as in `fault { pause { target { role: LEADER } "
              "resume_after_us: 200000 } }`. \"At heal\" means after the plan's last step. The simulator has all "
              "faults; on real servers, the verdict lists those that were left out. Backup scripts meet "
-             "[faults of their own](../backups.md#load-and-faults).", table(["in `fault`", "what happens"], rows)]
+             "[faults of their own](../backups.md#the-list-of-faults).", table(["in `fault`", "what happens"], rows)]
     for path in files:
         parts += [f"## {path.name}", file_comment(path), sections(path)]
     return page("Faults", "faults/*.proto", *parts)
