@@ -26,7 +26,7 @@ namespace holdfast::campaign {
 struct ListScope {
   uint32_t samples = 2;                      // as in plan::FaultList
   std::set<plan::Drill::Fault> faults = {};  // Not empty: only entries with one of these.
-  // Of every so many entries one is wanted, the first of them being `part`. Those that count are always run.
+  // The run takes one entry in every `parts`, and begins with entry `part`. Entries that count operations always run.
   uint32_t parts = 1;
   uint32_t part = 0;
 };

@@ -106,7 +106,7 @@ absl::Status RestoreAction::ExpireMeanwhile() {
   return absl::OkStatus();
 }
 
-// What a server that runs has made durable is its own matter.
+// The power is cut only if the server is down, since a running server syncs its files by itself.
 absl::Status RestoreAction::CutPowerOfServer(CommandRun* command) {
   if (!command->succeeded || parts_.server_disk == nullptr || system_.nodes().IsUp(1)) return absl::OkStatus();
   command->strike = {.file_system = "XFS", .is_over_leftovers = step_.drill().at_permille() > 0};
@@ -130,7 +130,7 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
   CommandRun& command = restored->command;
   const bool was_struck = fault->strike().has_value();
   const bool fills_server = step_.drill().restore_fault() == Drill::SERVER_DISK_FULL;
-  // What the server writes after the command has ended is not the command's to report.
+  // The fault ends with the command, which can't report errors of the server's later writes.
   absl::Status status = fault->options().disk != nullptr ? fault->End() : absl::OkStatus();
   if (status.ok() && parts_.server_disk != nullptr && !parts_.counted->on_server && !was_struck && command.succeeded) {
     absl::StatusOr<std::vector<process::CallCount>> counts = parts_.server_disk->TakeCounts();

@@ -1,7 +1,7 @@
 // Chooses the folders that have to lie on Holdfast's disk, so that its faults reach the backups of a command that keeps
 // them in a place of its own.
 //
-// What such a folder holds already is copied to the disk for each plan, so it has to be small. A rename between two of
+// Each plan copies the existing files of such a folder to the disk, so it has to be small. A rename between two of
 // these folders is one between file systems, so a folder is as high up as the command moves files. Only the
 // folders for temporary files, which are often file systems of their own, stay apart.
 
@@ -21,7 +21,7 @@ bool MayBePartOfBackup(const std::filesystem::path& file);
 // The same for a small file or a link, which may say where a backup is.
 bool MayPointToBackup(const std::filesystem::path& file);
 
-// What a command has done. The paths are absolute.
+// A command has written and moved these files. The paths are absolute.
 struct Writes {
   std::vector<std::filesystem::path> files = {};
   std::vector<std::filesystem::path> pointers = {};             // These are reached if that is possible.

@@ -131,7 +131,7 @@ std::vector<uint32_t> PermillesOf(Occurrences occurrences, uint32_t samples, uin
 }
 
 bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure& procedure) {
-  // What a power loss does where nothing is promised is only measured, and one place is enough for that.
+  // Without a promise of durability a power loss is only measured, and one place is enough for that.
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
   const bool is_only_of_backups = rule.fault == Drill::CRASH || rule.fault == Drill::PAUSE ||

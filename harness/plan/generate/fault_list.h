@@ -26,7 +26,7 @@
 
 namespace holdfast::plan {
 
-// What a run of a part of the history has shown.
+// A run of a part of the history gives these counts.
 struct CountedHistory {
   // The operations of each step that was carried out without a finding, by its index. `nth` is their count.
   std::map<uint32_t, std::vector<Drill::Call>> calls;

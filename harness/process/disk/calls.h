@@ -43,7 +43,7 @@ inline bool Matches(const CallKind& pattern, const CallKind& kind) {
          (pattern.shape == kind.shape || fnmatch(pattern.shape.c_str(), kind.shape.c_str(), FNM_NOESCAPE) == 0);
 }
 
-// What programs have learnt of a disk, as paths below the mount.
+// Programs have looked at these paths, which are relative to the mount.
 struct PathsSeen {
   std::set<std::string> looked_up;  // also names that were not there
   std::set<std::string> listed;     // "." is the mount itself

@@ -20,7 +20,7 @@ namespace holdfast::run {
 
 class DrillRecord {
  public:
-  // What is known of the original, and outlives a plan.
+  // The history of the original server outlives a plan.
   struct History {
     check::DrillJudge judge;
     uint32_t backups = 0;
