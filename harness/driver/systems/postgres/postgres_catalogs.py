@@ -209,7 +209,8 @@ def _operators(catalog: str, numbers: str = "t.oid") -> dict[str, str]:
 # What is read in place of a column, or, under another name, in addition. These come first in a value.
 SHOWN_AS = {
     "pg_class": {
-        "definition": "CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(t.oid) "
+        # Of initdb's relations only the access lists are compared, and the texts of its views take as long as all the rest.
+        "definition": f"CASE WHEN t.oid < {FIRST_OWN} THEN NULL WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(t.oid) "
                       "WHEN relkind IN ('i', 'I') THEN pg_get_indexdef(t.oid) END",
         "columns": _column_order("t.oid"),
         "reltoastrelid": f"(SELECT {_sorted('toast.reloptions')} FROM pg_class toast WHERE toast.oid = t.reltoastrelid)",
