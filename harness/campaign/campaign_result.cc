@@ -85,6 +85,9 @@ void AddPart(const StoredCampaign& state, Campaign* campaign) {
   const bool has_list = state.tally().has_list();
   if (repeats || has_list) part->set_command(RepeatCommand(settings, has_list ? 0 : plans));
   if (has_list && !settings.shard().empty()) absl::StrAppend(part->mutable_command(), " --shard=", settings.shard());
+  if (has_list && std::ranges::count(settings.flags(), "--no-short-cuts", &Settings::Flag::name) > 0) {
+    absl::StrAppend(part->mutable_command(), " --no-short-cuts");
+  }
   campaign->set_command(part->command());
 }
 

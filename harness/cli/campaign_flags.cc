@@ -65,10 +65,11 @@ absl::Status CheckPinned(const campaign::Settings& settings, const plan::Capabil
                                                      " has ", names.empty() ? "none" : absl::StrJoin(names, ", ")));
     }
     // The driver's promises hold only for the values that it knows.
-    if (std::ranges::find(known->values, pinned.value()) == known->values.end()) {
+    std::vector<std::string> values = known->values;
+    values.insert(values.end(), known->on_request.begin(), known->on_request.end());
+    if (std::ranges::count(values, pinned.value()) == 0) {
       return absl::InvalidArgumentError(absl::StrCat("--setting ", pinned.name(), "=", pinned.value(),
-                                                     ": its values are \"", absl::StrJoin(known->values, "\", \""),
-                                                     "\""));
+                                                     ": its values are \"", absl::StrJoin(values, "\", \""), "\""));
     }
   }
   return absl::OkStatus();

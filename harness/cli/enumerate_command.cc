@@ -37,6 +37,7 @@ struct EnumerateFlags {
   campaign::Options options;
   std::string directory = "findings";
   SystemFlags system;  // only with a recipe, as are the next three
+  std::vector<std::string> faults;
   std::vector<std::string> pinned;
   uint64_t seed = 1;
   uint64_t samples = campaign::ListScope().samples;
@@ -183,6 +184,9 @@ int EnumerateRecipe(const CLI::App& command, EnumerateFlags* flags) {
   campaign::ListScope scope{.samples = static_cast<uint32_t>(flags->samples),
                             .parts = static_cast<uint32_t>(flags->points.every)};
   if (flags->fail) scope.faults = {Drill::FULL_DISK, Drill::LAST_WRITE, Drill::IO_ERROR};
+  for (const std::string& name : flags->faults) {
+    if (Drill::Fault fault{}; Drill::Fault_Parse(name, &fault)) scope.faults.insert(fault);
+  }
   if (command.count("--kind") > 0 && flags->kind != "power-loss") scope.faults.insert(Drill::KILL);
   if (command.count("--kind") > 0 && flags->kind != "process-death")
     scope.faults.insert({Drill::POWER, Drill::POWER_AFTER});
@@ -208,12 +212,22 @@ void AddRecipeFlags(CLI::App* command, EnumerateFlags* flags) {
   command->add_option("--setting", flags->pinned, "Make one of the recipe's choices yourself")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
+  std::vector<std::string> faults;
+  for (int i = plan::Drill::Fault_MIN; i <= plan::Drill::Fault_MAX; ++i) faults.push_back(plan::Drill::Fault_Name(i));
+  command
+      ->add_option("--fault", flags->faults,
+                   "Try only the entries with these faults; NO_FAULT stands for those without one")
+      ->check(CLI::IsMember(faults))
+      ->type_name("NAME")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   command->add_flag("--durable", flags->system.durable, "What has succeeded must survive a power loss");
   command->add_flag("--no-sandbox", flags->system.no_sandbox,
                     "Run the recipe without a sandbox: it can reach and change all that you can");
   AddProgramsOption(command, &flags->system.programs);
   AddDiskOption(command, &flags->system);
-  for (const char* name : {"--samples", "--seed", "--setting", "--durable", "--no-sandbox", "--programs", "--disk"}) {
+  for (const char* name :
+       {"--samples", "--seed", "--setting", "--fault", "--durable", "--no-sandbox", "--programs", "--disk"}) {
     command->get_option(name)->needs(recipe)->group(recipe->get_group());
   }
 }

@@ -93,6 +93,7 @@ class DrillSite {
     std::optional<check::DatabaseState> state = {};  // nullopt: the server does not start, or can't be read
     std::string why_no_state = {};
     bool has_started = false;
+    std::string server_errors = {};  // If the command has failed: the last errors in the new server's log, one a line.
     std::optional<CommandRun> expiry = {};      // of the fault EXPIRY
     std::vector<plan::Drill::Call> calls = {};  // as in Period
     std::optional<check::FilesRead> read =

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "faults/disk_fault.h"
 #include "harness/plan/plan.pb.h"
@@ -23,6 +24,7 @@ struct Strike {
   bool is_after = false;                                // It came right after the operation.
   std::string file_system = {};                         // of a power loss
   bool is_over_leftovers = false;                       // A restore that was killed has come before this one.
+  std::vector<std::string> commands = {};               // of CHANGES: those that were sent, as a person would type them
   // The highest status with which that program has exited in the command. It tells whether the tool or the script has
   // hidden a failure. nullopt: it was killed, or a server ran it.
   std::optional<uint64_t> program_status = {};

@@ -182,7 +182,9 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
   if (const std::optional<Recipe>& recipe = options.live.backup.recipe) {
     capabilities.settings.clear();
     for (const RecipeOptions::Choice& choice : recipe->options.choices()) {
-      capabilities.settings.push_back({choice.name(), {choice.values().begin(), choice.values().end()}});
+      capabilities.settings.push_back({choice.name(),
+                                       {choice.values().begin(), choice.values().end()},
+                                       {choice.on_request().begin(), choice.on_request().end()}});
     }
   }
   if (options.live.backup.empty() && capabilities.has_workloads()) {

@@ -9,6 +9,7 @@ namespace holdfast::plan {
 
 struct BackupProcedure {
   bool is_durable = false;  // What has succeeded survives a power loss.
+  bool allows_ddl = false;  // A backup that has succeeded is right although native commands have run meanwhile.
   bool is_recipe = false;   // Otherwise it is a pair of commands: a recipe that can only back up, and restore by name.
   // All that its commands change can be taken back, so that several plans can run on one server.
   bool can_be_reset = false;

@@ -73,7 +73,8 @@ inline constexpr int kPhaseCount = static_cast<int>(Phase::kJoining) + 1;
 // A setting of a system that Holdfast starts with the system's own flags (Plan::settings).
 struct ServerSetting {
   std::string name;
-  std::vector<std::string> values;  // worth trying; the first one is the default
+  std::vector<std::string> values;           // worth trying; the first one is the default
+  std::vector<std::string> on_request = {};  // Plans get one of these values only if the user names it.
 };
 
 // A plan must meet these conditions. A list of them is met if it is empty, or if one of its entries is met.

@@ -84,6 +84,15 @@ bool StrikesAtCall(const Drill& drill) {
   return fault != Drill::NO_FAULT && fault != Drill::CRASH && fault != Drill::CUT && fault != Drill::POWER_AFTER;
 }
 
+bool StandsStill(Drill::Fault fault) {
+  return fault == Drill::PAUSE || fault == Drill::TWICE || fault == Drill::EXPIRY || fault == Drill::CHANGES;
+}
+
+bool IsPromised(Drill::Fault fault, const BackupProcedure& procedure) {
+  if (fault == Drill::POWER || fault == Drill::POWER_AFTER) return procedure.is_durable;
+  return fault != Drill::CHANGES || procedure.allows_ddl;
+}
+
 bool CanStrikeAt(Drill::Fault fault, const Drill::Call& call) {
   const DiskOperation operation = OperationOf(call).value_or(DiskOperation::kAny);
   if (fault == Drill::LAST_WRITE) return call.is_short();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "faults/disk_fault.h"
+#include "harness/plan/backup_procedure.h"
 #include "harness/plan/plan.pb.h"
 
 namespace holdfast::plan {
@@ -39,6 +40,10 @@ std::string KindText(const Drill::Call& call);
 
 // Returns whether the fault of the backup, archiving or expiry strikes at an operation on the repository.
 bool StrikesAtCall(const Drill& drill);
+// Returns whether the fault stops the command while something else happens.
+bool StandsStill(Drill::Fault fault);
+// Returns whether the procedure promises that its backups withstand the fault. Otherwise the harm is only counted.
+bool IsPromised(Drill::Fault fault, const BackupProcedure& procedure);
 
 // Returns whether the fault can strike at such a call.
 bool CanStrikeAt(Drill::Fault fault, const Drill::Call& call);

@@ -63,6 +63,16 @@ class Scripts(unittest.TestCase):
         save = f"file=$S/$(date +%s).gz; {DUMP} >$file; sync $file $S; echo $file >{latest}.new; mv {latest}.new {latest}"
         self.assertIn("the power went", self.verdict(1, save, f'"$(cat {latest})"', "--durable"))
 
+    def test_backups_that_are_named_after_the_second_do_not_meet(self) -> None:
+        save = f"{DUMP} >$S/part; ln $S/part $S/$(date +%s).gz; rm $S/part"
+        self.verdict(0, save, '"$(ls $S/*.gz | tail -n 1)"', "--faults=none", "--no-short-cuts")
+
+    def test_a_power_loss_does_not_hold_where_it_spares_files(self) -> None:
+        copy = f"/tmp/{self.top.name}.gz"
+        output = self.verdict(0, f"{DUMP} >$HOLDFAST_BACKUP/db.gz; {DUMP} >{copy}", "$HOLDFAST_BACKUP/db.gz")
+        self.assertRegex(output, "power lost afterwards .*(no power loss reaches your files|wrong in 1 of 1)")
+        self.assertNotRegex(output, "power lost afterwards .*(held|wrong in 0)")
+
 
 if __name__ == "__main__":
     sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))

@@ -107,6 +107,29 @@ class Sqlite(InFolder):
         super().setUp()
         self.recipe = self.copy("sqlite-backup")
 
+    def test_the_bare_tool_runs_only_on_request(self) -> None:
+        need_abilities(HOLDFAST, DISK)
+        self.copy("sqlite-dump", "dump")
+        power = ["enumerate", "--recipe=dump", "--setting=COMPRESS=none", "--fault=POWER_AFTER", "--every=4", "--folders=0"]
+        self.holdfast(*power)
+        self.assertIn("the power went", self.holdfast(*power, "--setting=BARE=with-options", status=1))
+        self.assertIn('"no", "yes"', self.holdfast("run", "--recipe=mine", "--setting=BARE=maybe", status=2))
+
+    def test_a_list_of_tables_that_is_out_of_date_is_found_if_ddl_is_allowed(self) -> None:
+        need_abilities(HOLDFAST, DISK)
+        ddl = ["enumerate", "--recipe=mine", "--setting=RESTORE=cp", "--fault=CHANGES", "--folders=0"]
+        self.assertRegex(self.holdfast(*ddl), r"PASS: (\d+) of \1 points tried, \1 struck")
+        # The script takes the names of the tables first, and drops the others from its copy.
+        tables = "SELECT group_concat(quote(name)) FROM sqlite_schema"
+        self.replace(self.recipe / "backup", "sqlite3 -bail", f'names=$(sqlite3 "$SQLITE_DATABASE" "{tables}")\n'
+                     'echo "$names" >"$new/names"\nsqlite3 -bail')
+        others = "SELECT 'DROP ' || type || ' IF EXISTS ' || name || ';' FROM sqlite_schema WHERE name NOT IN ($names)"
+        self.replace(self.recipe / "backup", '\n[ "$BARE" != no ]', f'drops=$(sqlite3 "$new/db" "{others}")\n'
+                     'sqlite3 "$new/db" "$drops"\n[ "$BARE" != no ]')
+        self.assertIn("exits with 0 although native commands ran", self.holdfast(*ddl, status=1))
+        self.replace(self.recipe / "recipe.textproto", "allows_ddl: true\n", "")
+        self.holdfast(*ddl)
+
     def test_the_lock_of_an_editor_and_a_script_that_is_called_do_no_harm(self) -> None:
         (self.recipe / ".#backup").symlink_to("me@host.1234")
         (self.recipe / "setup.sh").write_text("true\n")

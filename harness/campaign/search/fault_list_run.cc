@@ -70,10 +70,10 @@ class ChoiceSetRun {
 
  private:
   bool IsWanted(const plan::ListEntry& entry) const {
-    return scope_.faults.empty() || std::ranges::any_of(entry.steps(), [this](const plan::Step& step) {
-             return scope_.faults.contains(step.drill().fault()) ||
-                    scope_.faults.contains(step.drill().restore_fault());
-           });
+    // Only the first step of an entry has a fault.
+    const plan::Drill& drill = entry.steps(0).drill();
+    return scope_.faults.empty() ||
+           scope_.faults.contains(drill.fault() != plan::Drill::NO_FAULT ? drill.fault() : drill.restore_fault());
   }
 
   void Add(const std::vector<plan::ListEntry>& entries) {

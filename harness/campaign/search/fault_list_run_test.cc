@@ -26,6 +26,7 @@ class ModelRecipeSystem final : public System {
     capabilities_.abilities = {plan::Ability::kDrills};
     capabilities_.settings = {{"FORMAT", {"a", "b"}}};
     capabilities_.backup = {.is_durable = true,
+                            .allows_ddl = true,
                             .is_recipe = true,
                             .can_be_reset = true,
                             .restores_latest = true,
@@ -54,6 +55,7 @@ struct ListOfModel {
   bool takes_short_cuts = true;
   uint32_t parts = 1;
   uint32_t part = 0;
+  std::set<plan::Drill::Fault> faults = {};
   ListProgress progress = {};
   std::map<std::string, std::string> codes = {};  // by the name of the entry; empty if it has passed
   uint64_t restores = 0;
@@ -69,8 +71,8 @@ struct ListOfModel {
           << ran.name;
       restores += result.counters().restores_chaos();
     };
-    EXPECT_EQ(RunFaultList(options, {.parts = parts, .part = part}, {done, [&] { return codes.size() < entries_max; }},
-                           &progress),
+    EXPECT_EQ(RunFaultList(options, {.faults = faults, .parts = parts, .part = part},
+                           {done, [&] { return codes.size() < entries_max; }}, &progress),
               absl::OkStatus());
   }
 };
@@ -122,6 +124,19 @@ TEST(FaultListRunTest, ShardsShareTheEntries) {
     joined.merge(shard.codes);
   }
   EXPECT_EQ(joined, whole.codes);
+}
+
+TEST(FaultListRunTest, AScopeHasOnlyTheEntriesWithItsFaults) {
+  using testing::ContainsRegex;
+  using testing::Key;
+  ListOfModel cuts{.faults = {plan::Drill::CUT}};
+  ListOfModel calm{.faults = {plan::Drill::NO_FAULT}};
+  cuts.Run();
+  calm.Run();
+  EXPECT_THAT(cuts.codes, Contains(Key(ContainsRegex("RESTORE LATEST CUT"))));
+  EXPECT_THAT(cuts.codes, Not(Contains(Key(ContainsRegex("KILL|FAIL_OVER")))));
+  EXPECT_THAT(calm.codes, Contains(Key(ContainsRegex("FAIL_OVER"))));
+  EXPECT_THAT(calm.codes, Not(Contains(Key(ContainsRegex("KILL|CUT|POWER")))));
 }
 
 TEST(FaultListRunTest, AListIsNotWholeIfItsHistoryFails) {

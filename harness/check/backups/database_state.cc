@@ -132,6 +132,13 @@ std::vector<ObjectDifference> DifferencesBetween(const DatabaseState& expected, 
   return differences;
 }
 
+ObjectWrites WritesBetween(const DatabaseState& before, const DatabaseState& after) {
+  ObjectWrites writes;
+  for (ObjectDifference& one : DifferencesBetween(before, after))
+    writes.emplace_back(std::move(one.id), std::move(one.seen));
+  return writes;
+}
+
 std::vector<ObjectDifference> WithMembers(std::vector<ObjectDifference> differences, const GroupContrast& contrast) {
   const std::set<std::string> absent = AbsentWholes(differences);
   std::vector<ObjectDifference> all;

@@ -73,6 +73,9 @@ bool HasAsExpected(const DatabaseState& state, const ObjectId& id, const std::op
 // Returns the objects that are not as expected, in the order of their ids.
 std::vector<ObjectDifference> DifferencesBetween(const DatabaseState& expected, const DatabaseState& seen);
 
+// Returns the writes that make one state of the other, apart from positions that have moved forwards.
+ObjectWrites WritesBetween(const DatabaseState& before, const DatabaseState& after);
+
 // Returns the differences with the members of each group in its place. Those of an object that is missing or too many
 // stay as they are.
 std::vector<ObjectDifference> WithMembers(std::vector<ObjectDifference> differences, const GroupContrast& contrast);

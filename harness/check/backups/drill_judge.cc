@@ -81,6 +81,10 @@ class MomentTable {
 std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
   BackupSeen& backup = periods_.emplace(periods() + 1, std::move(period)).first->second;
   for (const auto& [id, value] : backup.before) known_.insert(id.Whole());
+  if (backup.has_unseen_change) {
+    backup.transactions.push_back(WritesBetween(StateAfter(backup, backup.transactions.size()), backup.after));
+    backup.latest = backup.transactions.size();
+  }
   // Transactions write either parts of certain objects, such as rows, or whole objects of certain kinds, such as keys.
   std::set<std::pair<std::string, std::string>> of_transactions;
   for (const ObjectWrites& writes : backup.transactions) {

@@ -3,7 +3,7 @@
 // Property: a restored database is the database of one of the moments that were asked for. The transactions of a drill
 // commit one after the other, so its history is a list of *periods*, such as that of one backup, and each period a list
 // of moments: the state before it, and that after each transaction. When the history forks, the older state simply
-// begins the next period.
+// begins the next period. A native command during a backup counts as a transaction.
 //
 // A second property: a backup command leaves the original as it was. It may only make objects of its own, do with them
 // what it likes, and add rows to a table of the user's, such as a log. None of that is compared in a restore, nor is an
@@ -34,6 +34,7 @@ struct BackupSeen {
   size_t earliest = 0;                          // So many were acknowledged when the command began,
   size_t latest = 0;                            // and so many had been sent when it ended.
   bool is_in_doubt = false;                     // One more was sent, and got no answer.
+  bool has_unseen_change = false;               // The last one was a native command whose effect only `after` shows.
   bool has_crashed = false;                     // The server was killed meanwhile.
   DatabaseState after = {};
 };

@@ -89,6 +89,20 @@ TEST_F(DrillJudgeTest, ATransactionInDoubtExcusesOnlyWhatTransactionsWrite) {
   EXPECT_EQ(BackUp(RowsWith("sample", changed_), /*is_in_doubt=*/true), "backup.changes-data");
 }
 
+TEST_F(DrillJudgeTest, ANativeCommandThatWasNotSeenIsInABackupWhollyOrNotAtAll) {
+  const ObjectId old_name = {"table", "", "sample"};
+  const ObjectId new_name = {"table", "", "renamed"};
+  BackupSeen seen{.before = original_, .has_unseen_change = true};
+  original_.erase(old_name);
+  original_[new_name] = {};
+  seen.after = original_;
+  EXPECT_FALSE(judge_.OnPeriod(seen));
+  EXPECT_EQ(SentenceOf([](DatabaseState*) {}), "");
+  EXPECT_EQ(SentenceOf([&seen](DatabaseState* state) { *state = seen.before; }), "");
+  EXPECT_NE(SentenceOf([&new_name](DatabaseState* state) { state->erase(new_name); }), "");
+  EXPECT_NE(SentenceOf([&old_name](DatabaseState* state) { (*state)[old_name] = {}; }), "");
+}
+
 TEST_F(DrillJudgeTest, ABackupMayAddToALogAndDoWhatItLikesWithItsOwn) {
   EXPECT_EQ(BackUp(RowsWith("log", added_)), "");
   EXPECT_EQ(BackUp(RowsWith("log", missing_)), "");  // It is the row that it has added.

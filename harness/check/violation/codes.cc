@@ -741,6 +741,8 @@ constexpr FactKind kFactKinds[] = {
     {"place", kText, "The kind of operation on the repository that the fault struck.", /*identifies=*/true},
     {"program_status", kNumber,
      "The highest exit status of the program that the fault struck. With 0, that program hid the failure."},
+    {"commands", kText, "The native commands that ran during a user's backup, one a line."},
+    {"server_errors", kText, "The last errors that the new server has logged during a restore that failed."},
     {"programs", kText, "The programs that have written to the repository."},
     {"log", kText, "The last line of the server's log, or how a user's command ended and what it printed."},
     {"signal", kNumber, "The signal that ended the process, or 0 if it exited.", /*identifies=*/true},

@@ -237,10 +237,7 @@ bool DriverDrillSite::IsOfArchiver(const Drill::Call& pattern) const {
 absl::Status DriverDrillSite::Change(uint32_t commands, uint64_t salt, Period* period) {
   for (uint32_t i = 0; i < commands; ++i) {
     original_.reset();
-    Request request = SampleRequest();
-    request.mutable_native()->set_space(1);
-    request.mutable_native()->set_seed(static_cast<uint32_t>(sut::Mix({salt, i})));
-    const Answer answer = system_->channel().CallAndWait(request);
+    const Answer answer = system_->channel().CallAndWait(NativeRequest(static_cast<uint32_t>(sut::Mix({salt, i}))));
     if (answer.outcome() == Answer::ok) period->changes.push_back(answer.native().command());
     if (answer.outcome() == Answer::indeterminate) {
       return absl::UnavailableError("a native command on the sample database got no answer: " + answer.reason());

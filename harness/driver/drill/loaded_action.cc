@@ -24,6 +24,8 @@ constexpr std::chrono::seconds kLeftLockMax(5);
 constexpr std::chrono::minutes kTransactionMax(10);
 // A second command may wait for a lock of the first one, which then goes on.
 constexpr std::chrono::seconds kStandStillMax(8);
+// A native command that takes longer is taken to wait for a lock of the backup, which then goes on.
+constexpr std::chrono::seconds kNativeCommandMax(2);
 // PostgreSQL waits up to ten seconds before it starts an archiver again. No verdict depends on these limits: what is
 // not archived by then is not expected of the archive.
 constexpr std::chrono::seconds kStruckArchivingMax(15);
@@ -45,12 +47,8 @@ CommandFault CommandFaultOf(Drill::Fault fault) {
       return CommandFault::kFullDisk;
     case Drill::LAST_WRITE:
       return CommandFault::kLastWrite;
-    case Drill::PAUSE:
-    case Drill::TWICE:
-    case Drill::EXPIRY:
-      return CommandFault::kPause;
     default:
-      return CommandFault::kNone;
+      return plan::StandsStill(fault) ? CommandFault::kPause : CommandFault::kNone;
   }
 }
 
@@ -164,7 +162,10 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
   NoteStrike(fault, drill_, *system_.user_backup(), &command);
   if (!is_command && command.strike) command.strike->program_status.reset();
   period->seen.has_crashed = fault.has_cut_power() || (drill_.fault() == Drill::CRASH && command.strike);
-  return status.ok() ? Recover(period) : status;
+  if (status.ok()) status = Recover(period);
+  if (drill_.fault() == Drill::CHANGES && command.strike) command.strike->commands = writer_.commands();
+  if (drill_.fault() == Drill::CHANGES && writer_.commands().empty()) command.strike.reset();
+  return status;
 }
 
 absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command, DrillSite::Period* period) {
@@ -211,6 +212,14 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
 absl::Status LoadedAction::Meanwhile() {
   if (drill_.fault() == Drill::PAUSE) {
     for (int i = 0; i < kCheckpointsInAPause; ++i) LetTimePass();
+    return absl::OkStatus();
+  }
+  if (drill_.fault() == Drill::CHANGES) {
+    for (const uint32_t seed : drill_.commands()) {
+      if (!system_.nodes().IsUp(1) || !writer_.Change(seed, kNativeCommandMax, kStandStillMax)) break;
+      writer_.Commit(kHoldMax);
+    }
+    LetTimePass();
     return absl::OkStatus();
   }
   const absl::Status begun = parts_.beside->Begin(
@@ -279,7 +288,7 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
   seen.latest = drill_.action() == Drill::MARK_TIME ? seen.earliest : writer_.committed().size();
   if (!seen.has_crashed) writer_.Commit(patience);
   for (uint32_t n = 1; n <= nodes.size(); ++n) {
-    if (writer_.is_open()) nodes.Kill(n);
+    if (writer_.is_open() || writer_.may_still_change()) nodes.Kill(n);
     if (nodes.IsUp(n)) continue;
     seen.has_crashed = true;
     nodes.Kill(n);
@@ -292,7 +301,8 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
     status = absl::UnavailableError("a transaction on the sample database does not end");
   }
   seen.transactions = writer_.committed();
-  seen.is_in_doubt = writer_.is_in_doubt();
+  seen.has_unseen_change = writer_.has_unseen_change();
+  seen.is_in_doubt = writer_.is_in_doubt() && !seen.has_unseen_change;
   if (status.ok()) return status;
   return absl::UnavailableError(system_.user_backup()->secrets().Masked(absl::StrCat(
       "the original database does not serve after a backup: ", status.message(), "; ", period->command.ending)));

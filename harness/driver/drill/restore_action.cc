@@ -1,12 +1,19 @@
 #include "harness/driver/drill/restore_action.h"
 
 #include <algorithm>
+#include <deque>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "harness/history/utf8.h"
 #include "harness/plan/drill_calls.h"
 
 namespace holdfast::driver {
@@ -28,6 +35,21 @@ Drill::Call CallOnServer(faults::DiskOperation operation, const CountedOperation
   call.set_shape("*");
   call.set_nth(std::max<uint64_t>(1, plan::NthOf(all, at_permille)));
   return call;
+}
+
+// Returns the last errors that the log has after this byte.
+std::string ErrorsInLog(const std::string& path, uintmax_t first_byte) {
+  constexpr size_t kErrorsKept = 5;
+  constexpr size_t kErrorBytesMax = 400;
+  std::ifstream log(path);
+  log.seekg(static_cast<std::streamoff>(first_byte));
+  std::deque<std::string> errors;
+  for (std::string line; std::getline(log, line);) {
+    if (!absl::StrContains(absl::AsciiStrToLower(line), "error")) continue;
+    if (errors.size() == kErrorsKept) errors.pop_front();
+    errors.push_back(history::ReadableText(line, kErrorBytesMax));
+  }
+  return absl::StrJoin(errors, "\n");
 }
 
 }  // namespace
@@ -52,10 +74,14 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
   if (kind != Drill::NO_FAULT || !parts_.counted->system_calls || drill.action() == Drill::RESTORE) {
     hooks.watch = parts_.counted->WatchFor(call ? Drill::NO_FAULT : kind, drill, &system_);
   }
+  std::error_code no_log;
+  const std::string log = system_.nodes().log_file(1);
+  const uintmax_t logged = std::filesystem::file_size(log, no_log);
   absl::StatusOr<CommandRun> run = parts_.commands->Run(parts_.commands->Restore(target), hooks);
   if (status.Update(run.status()); !status.ok()) return status;
   DrillSite::Restored restored{.command = *std::move(run)};
   CommandRun& command = restored.command;
+  if (!command.succeeded) restored.server_errors = ErrorsInLog(log, no_log ? 0 : logged);
   for (const Description::Hazard& hazard : system_.description().hazards()) {
     if (!absl::StrContains(command.ending, hazard.complaint())) continue;
     absl::StrAppend(&command.ending, "; your data meets a known defect: ", hazard.warning());

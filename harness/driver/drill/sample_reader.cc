@@ -28,6 +28,13 @@ Request SampleRequest() {
   return request;
 }
 
+Request NativeRequest(uint32_t seed) {
+  Request request = SampleRequest();
+  request.mutable_native()->set_space(1);
+  request.mutable_native()->set_seed(seed);
+  return request;
+}
+
 check::ObjectWrites WritesOf(const Objects& objects) {
   check::ObjectWrites writes;
   for (const Objects::Object& object : objects.objects()) {

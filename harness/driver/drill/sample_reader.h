@@ -19,6 +19,7 @@ namespace holdfast::driver {
 
 // Returns a request with the deadline of the calls about the sample database.
 Request SampleRequest();
+Request NativeRequest(uint32_t seed);
 
 check::ObjectWrites WritesOf(const Objects& objects);
 

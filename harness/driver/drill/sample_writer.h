@@ -1,6 +1,7 @@
 // Commits transactions on a driver's sample database, one after the other, and remembers what each has written.
 //
-// After a transaction without a certain outcome it sends no further one, so that the states of the database stay a
+// A native command can take the place of a transaction. Surveys before and after it show what it has written. After a
+// transaction or a command without a certain effect nothing further is sent, so that the states of the database stay a
 // list.
 //
 // Thread rule: that of DriverChannel, which outlives the object.
@@ -10,7 +11,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,13 +32,22 @@ class SampleWriter {
   bool Commit(std::chrono::milliseconds patience);
   // Sends one without waiting, unless the last one is open or has only just ended.
   void KeepBusy();
+  // Sends a native command, and returns whether its effect was seen in time. Otherwise it may still be open.
+  // REQUIRES: nobody else writes until it returns.
+  bool Change(uint32_t seed, std::chrono::milliseconds patience, std::chrono::milliseconds patience_with_surveys);
   // Waits until the open transaction has ended or is so old. Returns whether none is open.
   bool Drain(std::chrono::milliseconds patience);
 
   const std::vector<check::ObjectWrites>& committed() const { return log_->committed; }
   bool is_open() const { return log_->is_open; }
-  bool is_in_doubt() const { return log_->is_in_doubt || log_->is_open; }
+  bool is_in_doubt() const { return log_->is_in_doubt || log_->is_open || log_->has_unseen_change; }
   const std::string& last_refusal() const { return log_->last_refusal; }
+  // Returns the native commands that were answered, also those that were refused.
+  const std::vector<std::string>& commands() const { return log_->commands; }
+  // Returns whether the last native command is not among the committed ones, although it was sent.
+  bool has_unseen_change() const { return log_->has_unseen_change; }
+  // Returns whether the server may still be at work on that command, although its call has ended.
+  bool may_still_change() const { return log_->has_unseen_change && log_->is_in_doubt; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -44,10 +56,17 @@ class SampleWriter {
     std::vector<check::ObjectWrites> committed;
     bool is_open = false;
     bool is_in_doubt = false;
+    bool has_unseen_change = false;
     std::string last_refusal;
-    Clock::time_point changed;  // when the last transaction was sent or ended
+    std::vector<std::string> commands;
+    std::optional<check::DatabaseState> state;  // at present; nullopt: no survey has shown it
+    Clock::time_point changed;                  // when the last transaction was sent or ended
   };
+  // The call is open until `take` has got its answer.
+  void Open(Request request, std::function<void(const Answer&, Log*)> take);
   void Send();
+  // Returns whether the log has the present state then.
+  bool Survey(std::chrono::milliseconds patience);
 
   DriverChannel* const channel_;
   uint32_t* const last_number_;

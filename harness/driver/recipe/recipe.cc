@@ -168,6 +168,7 @@ bool Recipe::Has(const std::string& executable) const {
 
 plan::BackupProcedure Recipe::Procedure() const {
   return {.is_durable = options.durable(),
+          .allows_ddl = options.allows_ddl(),
           .is_recipe = true,
           .restores_names = HasTarget(options, "name"),
           .restores_latest = HasTarget(options, "latest"),

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/plan/drill_calls.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::plan {
@@ -65,11 +66,10 @@ constexpr std::array kScenes = {
     DrillScene{Drill::BACKUP, Drill::POWER_AFTER},
     DrillScene{Drill::EXPIRE, Drill::POWER_AFTER},
     DrillScene{Drill::RESTORE, Drill::IO_ERROR},
+    DrillScene{Drill::BACKUP, Drill::CHANGES},
 };
 constexpr std::array kCalmScenes = {DrillScene{Drill::MARK_TIME}, DrillScene{Drill::BACKUP}, DrillScene{Drill::RESTORE},
                                     DrillScene{Drill::EXPIRE}};
-
-bool IsPowerLoss(const DrillScene& scene) { return scene.fault == Drill::POWER || scene.fault == Drill::POWER_AFTER; }
 
 bool Allows(const BackupProcedure& recipe, DrillFaults faults, const DrillScene& scene) {
   if (scene.fault == Drill::TWICE) return recipe.is_recipe || faults == DrillFaults::kAll;
@@ -106,7 +106,7 @@ std::vector<DrillScene> ScenesOf(const PlaceInCampaign& place, const BackupProce
     scenes.push_back(round[turn % all.size()]);
   }
   // After these the repository may be of no use, and nobody is to blame.
-  const auto is_final = [&recipe](const DrillScene& scene) { return IsPowerLoss(scene) && !recipe.is_durable; };
+  const auto is_final = [&recipe](const DrillScene& scene) { return !IsPromised(scene.fault, recipe); };
   std::ranges::stable_partition(scenes, [](const DrillScene& scene) { return scene.action != Drill::RETURN_TO_FILES; });
   const auto finals = std::ranges::stable_partition(scenes, [&](const DrillScene& scene) { return !is_final(scene); });
   if (!finals.empty()) scenes.erase(finals.begin() + 1, finals.end());
@@ -151,6 +151,9 @@ class SceneWriter {
     drill->set_at_permille(Permille());
     drill->set_in_repository(Below(4) > 0);
     if (scene.fault == Drill::EXPIRY) drill->set_keep(1 + Below(2));
+    if (scene.fault != Drill::CHANGES) return;
+    drill->set_changes(8 + Below(16));
+    for (uint32_t left = 4 + Below(16); left > 0; --left) drill->add_commands(Below(UINT32_MAX));
   }
 
  private:

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "harness/plan/drill_calls.h"
 #include "harness/plan/generate/fault_places.h"
+#include "sut/base/prng.h"
 
 namespace holdfast::plan {
 namespace {
@@ -26,6 +27,7 @@ constexpr uint32_t kBackupsBeforeExpiry = 5;
 constexpr size_t kBackupsForRotation = 10;
 constexpr uint32_t kUnreachedPace = 1'000'000;
 constexpr uint32_t kNativeCommands = 24;
+constexpr uint32_t kNativeCommandsMeanwhile = 16;
 
 enum Occurrences : uint8_t { kFirst = 1, kMiddle = 2, kLast = 4, kEnds = kFirst | kLast, kAllThree = kEnds | kMiddle };
 
@@ -75,6 +77,9 @@ constexpr std::array kWriterRules = {
     FaultRule{Drill::PAUSE, kRequestCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::PAUSE, kOpenDataCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::PAUSE, kAnyWriteCall, kFirst, /*is_once=*/true},
+    FaultRule{Drill::CHANGES, kAnyWriteCall, kMiddle, /*is_once=*/true},
+    FaultRule{Drill::CHANGES, kRequestCall, Occurrences(kMiddle | kLast)},
+    FaultRule{Drill::CHANGES, kOpenDataCall, kAllThree},
     FaultRule{Drill::TWICE, kAnyWriteCall, kEnds, /*is_once=*/true},
     FaultRule{Drill::EXPIRY, kAnyWriteCall, kEnds, /*is_once=*/true},
 };
@@ -131,12 +136,16 @@ std::vector<uint32_t> PermillesOf(Occurrences occurrences, uint32_t samples, uin
 }
 
 bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure& procedure) {
-  // Without a promise of durability a power loss is only measured, and one place is enough for that.
+  // What nobody has promised is only measured, and one place is enough for that.
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
+  if (rule.fault == Drill::CHANGES && !procedure.allows_ddl && !rule.is_once) return false;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
-  const bool is_only_of_backups = rule.fault == Drill::CRASH || rule.fault == Drill::PAUSE ||
-                                  rule.fault == Drill::TWICE || rule.fault == Drill::EXPIRY;
+  const bool is_only_of_backups = rule.fault == Drill::CRASH || StandsStill(rule.fault);
   return !is_only_of_backups || action == Drill::BACKUP || action == Drill::RESTORE;
+}
+
+std::string PlaceText(const Drill::Call& call) {
+  return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
 }
 
 Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint32_t permille) {
@@ -149,11 +158,14 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   if (rule.fault == Drill::KILL || rule.fault == Drill::POWER) drill->mutable_call()->set_is_after(rule.is_after);
   if (rule.fault == Drill::POWER) step.set_salt(rule.is_after ? kLosesData : kLosesAll);
   if (restores && rule.fault == Drill::EXPIRY) step.set_salt(0);  // It chooses the backup that expires.
+  if (rule.fault != Drill::CHANGES) return step;
+  // The commands before the backup make objects that those during it can change.
+  drill->set_changes(kNativeCommands);
+  step.set_salt(sut::Mix({sut::MixString(PlaceText(kind)), permille}));
+  for (uint32_t i = 0; i < kNativeCommandsMeanwhile; ++i) {
+    drill->add_commands(static_cast<uint32_t>(sut::Mix({step.salt(), kNativeCommands + i})));
+  }
   return step;
-}
-
-std::string PlaceText(const Drill::Call& call) {
-  return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
 }
 
 }  // namespace
@@ -215,8 +227,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       if (kinds.empty() && !all.empty() && needs_each_rule) kinds = {all.front()};
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
-      bool goes_on =
-          !restores && drill.action() != Drill::ARCHIVE && (rule.fault != Drill::POWER || procedure_.is_durable);
+      bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
       for (const Drill::Call& kind : kinds) {
         for (const uint32_t permille : PermillesOf(rule.occurrences, samples_, kind.nth())) {
           entries.push_back(EntryOf(index, ++rank, {StruckStep(history_[index], rule, kind, permille)}));

@@ -88,6 +88,13 @@ TEST(FaultListTest, EachProgramAndEachOperationIsStruck) {
   EXPECT_THAT(WholeList({.is_durable = true}, CallsOfDump()), Contains(HasSubstr("POWER after mv rename")));
 }
 
+TEST(FaultListTest, DdlThatNobodyAllowsIsTriedOnceAndNothingFollowsIt) {
+  const auto has_changes = HasSubstr("CHANGES");
+  EXPECT_THAT(WholeList({}, CallsOfDump()), Contains(has_changes).Times(1));
+  EXPECT_THAT(WholeList({}, CallsOfDump()), Contains("step 2: BACKUP CHANGES at gzip any-write #.new, 50 %"));
+  EXPECT_THAT(WholeList({.allows_ddl = true}, CallsOfDump()), Contains(has_changes).Times(3));
+}
+
 TEST(FaultListTest, ItDoesNotDependOnTheOrderOrTheNumberOfOperations) {
   constexpr BackupProcedure kRecipe = {.is_durable = true,
                                        .is_recipe = true,

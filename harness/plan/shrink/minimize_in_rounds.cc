@@ -113,6 +113,7 @@ class Rounds {
       std::vector<Part> parts = Chunks(1);
       AddMutations(&parts);
       AddSettings(&parts);
+      AddNativeCommands(&parts);
       if (!needs_gaps_) parts.push_back({.simplify = ShortenGaps});
       idle = Round(parts) ? 0 : idle + 1;
     }
@@ -204,6 +205,20 @@ class Rounds {
                                        [&name](const Setting& other) { return other.name() == name; }),
                         settings->end());
       }});
+    }
+  }
+
+  void AddNativeCommands(std::vector<Part>* parts) const {
+    for (const Step& step : result_.plan.steps()) {
+      for (const uint32_t seed : step.drill().commands()) {
+        parts->push_back({.simplify = [seed](Plan* plan) {
+          for (Step& other : *plan->mutable_steps()) {
+            if (!other.has_drill()) continue;
+            auto* const commands = other.mutable_drill()->mutable_commands();
+            commands->erase(std::remove(commands->begin(), commands->end(), seed), commands->end());
+          }
+        }});
+      }
     }
   }
 

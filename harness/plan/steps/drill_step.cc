@@ -32,6 +32,8 @@ const char* DrillFaultText(Drill::Fault fault) {
       return "a second backup is made";
     case Drill::EXPIRY:
       return "old backups expire";
+    case Drill::CHANGES:
+      return "native commands change the database";
     case Drill::POWER:
       return "the power goes";
     case Drill::SERVER_DISK_FULL:
@@ -63,7 +65,7 @@ std::string DrillActionText(const Drill& drill) {
     case Drill::RESTORE_AND_GO_ON:
       return absl::StrCat("restore ", target, ", and go on working there");
     default:
-      return "back up under load";
+      return drill.is_calm() ? "back up" : "back up under load";
   }
 }
 
@@ -110,6 +112,9 @@ absl::Status CheckDrillFaults(const Drill& drill) {
   const bool is_of_backup = drill.action() == Drill::BACKUP && drill.fault() != Drill::SERVER_DISK_FULL;
   if (drill.fault() != Drill::NO_FAULT && !is_of_backup && !(writes && is_of_writer)) {
     return faults::Refuse(Drill::Fault_Name(drill.fault()), " can't strike ", Drill::Action_Name(drill.action()));
+  }
+  if ((drill.fault() == Drill::CHANGES) == drill.commands().empty() || drill.commands_size() > 1000) {
+    return faults::Refuse("the fault CHANGES needs 1 to 1000 commands, and no other fault has any");
   }
   if (drill.has_call() && (drill.call().nth() == 0 || (!OperationOf(drill.call()) && !IsSystemCall(drill.call())))) {
     return faults::Refuse("the call needs an operation such as rename, and an nth from 1");

@@ -6,11 +6,19 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "harness/plan/drill_calls.h"
 #include "harness/run/drill/masked_result.h"
 #include "harness/run/drill/strike_text.h"
 #include "harness/run/violation_record.h"
 
 namespace holdfast::run {
+namespace {
+
+bool IsPowerLoss(const plan::Drill& drill) {
+  return drill.fault() == plan::Drill::POWER || drill.fault() == plan::Drill::POWER_AFTER;
+}
+
+}  // namespace
 
 void DrillRecord::Begin(const plan::Plan& plan, const RunnerOptions& options) {
   plan_ = &plan;
@@ -58,6 +66,8 @@ std::optional<DrillRecord::Done> DrillRecord::Perform(const plan::Step& step) {
   } else if (is_struck) {
     done.lines.push_back(struck);
   }
+  const std::vector<std::string> meanwhile = command.strike.value_or(Strike()).commands;
+  for (const std::string& native : meanwhile) done.lines.push_back("native command meanwhile: " + native);
   done.lines.push_back(command.ending);
   if (done.outcome.beside) done.lines.push_back("meanwhile " + done.outcome.beside->ending);
   if (done.outcome.beside && drill.fault() == plan::Drill::TWICE) {
@@ -75,7 +85,7 @@ std::optional<DrillRecord::Done> DrillRecord::Perform(const plan::Step& step) {
   check::BackupSeen& seen = done.outcome.seen;
   seen.backup = done.backup;
   counters()->set_transactions(counters()->transactions() + seen.transactions.size());
-  counters()->set_own_commands(counters()->own_commands() + done.outcome.changes.size());
+  counters()->set_own_commands(counters()->own_commands() + done.outcome.changes.size() + meanwhile.size());
   counters()->set_crashes(counters()->crashes() + (seen.has_crashed ? 1 : 0));
   counters()->set_power_losses(counters()->power_losses() + (is_struck && IsPowerLoss(drill) ? 1 : 0));
   if (std::optional<check::Violation> lost = history_->judge.OnPeriod(std::exchange(seen, {}))) {
@@ -118,7 +128,7 @@ void DrillRecord::KeepCalls(const plan::Step& step, const std::vector<plan::Dril
 }
 
 bool DrillRecord::IsUnpromised(const plan::Drill& drill) const {
-  return IsPowerLoss(drill) && !site_->Procedure().is_durable;
+  return !plan::IsPromised(drill.fault(), site_->Procedure());
 }
 
 void DrillRecord::CountStruck(Situation situation) {
@@ -195,10 +205,6 @@ Result DrillRecord::Conclude() {
   }
   if (options_->keep_evidence && result_.verdict() == Result::FAIL) result_.set_evidence(site_->KeepEvidence());
   return MaskedResult(std::move(result_), site_->KnownSecrets());
-}
-
-bool IsPowerLoss(const plan::Drill& drill) {
-  return drill.fault() == plan::Drill::POWER || drill.fault() == plan::Drill::POWER_AFTER;
 }
 
 std::string SomeOf(const std::set<std::string>& wholes) {

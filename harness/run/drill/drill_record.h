@@ -66,7 +66,7 @@ class DrillRecord {
   // Keeps the operations of a command that no fault has struck.
   void KeepCalls(const plan::Step& step, const std::vector<plan::Drill::Call>& calls);
 
-  // Returns whether the step cuts the power although nothing is promised for that case.
+  // Returns whether the step has a fault that the procedure does not promise to withstand.
   bool IsUnpromised(const plan::Drill& drill) const;
 
   void CountStruck(Situation situation);
@@ -93,8 +93,6 @@ class DrillRecord {
   absl::Status status_;
   Result result_;
 };
-
-bool IsPowerLoss(const plan::Drill& drill);
 
 // Returns "the table a, the table b and 3 more" for such objects.
 std::string SomeOf(const std::set<std::string>& wholes);

@@ -2,8 +2,8 @@
 //
 // The first backup is restored at once, so that a plain mistake is not blamed on a fault. The next backup may hide what
 // a fault has done to the repository. So the backups are listed right after each disturbance, and the targets that it
-// most likely hurts are restored. All others are restored when the plan ends. A power loss that the procedure does not
-// promise to survive comes after that; what it does is only counted.
+// most likely hurts are restored. All others are restored when the plan ends. A fault that the procedure does not
+// promise to withstand comes after that; what it does is only counted.
 //
 // A copy of the object goes on from where the original stood. One thread.
 

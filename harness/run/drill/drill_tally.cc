@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include "harness/plan/drill_calls.h"
+
 namespace holdfast::run {
 namespace {
 
@@ -55,8 +57,9 @@ constexpr std::array kSituationRows = {
     SituationRow{"restore: server's disk full", Drill::SERVER_DISK_FULL},
     SituationRow{"expiry during a restore", Drill::EXPIRY, Need::kExpire},
     SituationRow{"restore: power lost afterwards", Drill::POWER_AFTER, Need::kDurableRestore},
+    SituationRow{"DDL during a backup", Drill::CHANGES},
 };
-static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kRestorePower) + 1);
+static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kChanges) + 1);
 
 // Returns why the situation can't come about; empty if it can.
 std::string WhyImpossible(const SituationRow& row, const DrillSite& site) {
@@ -131,8 +134,7 @@ DrillTally EmptyDrillTally(const DrillSite& site) {
     const std::string why_not = WhyImpossible(situation, site);
     DrillTally::Row* const row = NamedRow(situation.name, tally.mutable_situations());
     row->set_why_not(why_not.empty() ? situation.why_not : why_not);
-    const bool is_of_power = situation.fault == Drill::POWER || situation.fault == Drill::POWER_AFTER;
-    row->set_is_unpromised(is_of_power && situation.need == Need::kNothing && !site.Procedure().is_durable);
+    row->set_is_unpromised(situation.need == Need::kNothing && !plan::IsPromised(situation.fault, site.Procedure()));
   }
   return tally;
 }

@@ -41,6 +41,7 @@ enum class Situation : uint8_t {
   kRestoreServerFull,
   kRestoreExpiry,
   kRestorePower,
+  kChanges,
 };
 // REQUIRES: the drill has a fault.
 Situation SituationOfFault(const plan::Drill& drill);

@@ -20,6 +20,7 @@ namespace {
 using Flaw = ModelRecipe::Flaw;
 
 constexpr plan::BackupProcedure kWithArchive = {.is_durable = true,
+                                                .allows_ddl = true,
                                                 .is_recipe = true,
                                                 .restores_names = true,
                                                 .restores_latest = true,
@@ -109,6 +110,14 @@ TEST(RecipeDrillTest, DurabilityThatNobodyPromisedIsMeasuredButIsNoFinding) {
   EXPECT_EQ(campaign.code, "");
   EXPECT_GT(RowOf(Situation::kPowerAfter, &campaign.tally)->failed(), 0U);
   EXPECT_EQ(campaign.tally.objects(0).failed(), 0U);
+}
+
+TEST(RecipeDrillTest, HarmByDdlIsAFindingOnlyIfTheRecipeAllowsIt) {
+  EXPECT_EQ(RunModelCampaign(Flaw::kBreaksUnderDdl, kWithArchive, 10).code, "backup.hides-failure");
+  ModelCampaign campaign = RunModelCampaign(Flaw::kBreaksUnderDdl, kOfDumps, 30);
+  EXPECT_EQ(campaign.code, "");
+  EXPECT_TRUE(RowOf(Situation::kChanges, &campaign.tally)->is_unpromised());
+  EXPECT_GT(RowOf(Situation::kChanges, &campaign.tally)->failed(), 0U);
 }
 
 TEST(RecipeDrillTest, PlansWithoutFaultsStillRestoreEveryKindOfTarget) {

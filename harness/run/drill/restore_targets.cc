@@ -156,6 +156,8 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     return true;
   }
   check::Violation violation = ViolationOf(one, *attempt);
+  const std::string& logged = attempt->restored.server_errors;
+  if (!logged.empty()) violation.facts.emplace_back("server_errors", logged);
   const Period& period = periods_.at(one.order.wanted.period);
   violation.evidence.insert(violation.evidence.end(), period.lines.begin(), period.lines.end());
   violation.evidence.push_back(attempt->restored.command.ending);

@@ -1,6 +1,7 @@
 #include "harness/run/drill/strike_text.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "harness/plan/drill_calls.h"
 
 namespace holdfast::run {
@@ -38,6 +39,7 @@ std::string OperationText(faults::DiskOperation operation, const Strike& strike)
 }
 
 const char* MeanwhileText(Drill::Fault fault) {
+  if (fault == Drill::CHANGES) return "native commands ran";
   return fault == Drill::PAUSE ? "checkpoints passed" : fault == Drill::TWICE ? "a second backup ran" : "an expiry ran";
 }
 
@@ -93,6 +95,7 @@ std::string StrikeText(const Strike& strike) {
 check::Facts FactsOfStrike(const Strike& strike) {
   check::Facts facts = {{"kind", Drill::Fault_Name(strike.fault)}, {"fault", StrikeText(strike)}};
   if (strike.operation && strike.place) facts.emplace_back("place", plan::KindText(*strike.place));
+  if (!strike.commands.empty()) facts.emplace_back("commands", absl::StrJoin(strike.commands, "\n"));
   if (strike.program_status) facts.emplace_back("program_status", *strike.program_status);
   return facts;
 }

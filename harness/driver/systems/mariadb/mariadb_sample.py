@@ -106,7 +106,7 @@ TRANSACTION = [
     ("lists", "k = CONCAT('l', {n} % 4)", "UPDATE {table} SET numbers = '{n}' WHERE {row}"),
     ("Audit Log", "id = {n} % 10", "UPDATE {table} SET `What Happened` = 'order {n}' WHERE {row}"),
 ]
-# Native commands come between two backups.
+# Native commands come between two backups, and while one stands still.
 GRAMMAR = Grammar({"t": ["sample_added_<3>", "`Added <2>`"]})
 OF_ROWS = [
     "INSERT INTO invoices (net) SELECT <1000> FROM seq_1_to_<1..9>",

@@ -92,7 +92,7 @@ KEYS = {table: "key" if table in ("public.kv", "public.lists") else "id" for tab
 # The lines of a dump that are about the database as a whole, and no part of what is in it.
 ABOUT_DATABASE = re.compile(r"^(?:ALTER DATABASE|ALTER ROLE .* IN DATABASE|(?:GRANT|REVOKE) .* ON DATABASE) postgres .*;$", re.MULTILINE)
 
-# Native commands come between two backups. Statements that are separated by ";;" are sent one by one.
+# Native commands come between two backups, and while one stands still. Statements that are separated by ";;" are sent one by one.
 GRAMMAR = Grammar({"t": ["public.sample_added_<3>", '"Back Office"."Added <2>"'], "invoices": ['"Back Office".invoices']})
 OF_ROWS = [
     "INSERT INTO <invoices> (customer, net) SELECT g, <1000> FROM generate_series(1, <1..9>) g",

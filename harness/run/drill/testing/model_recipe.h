@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/cluster/drill_site.h"
+#include "harness/plan/drill_calls.h"
 
 namespace holdfast::run {
 
@@ -53,6 +54,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
     kIgnoresTime,
     kStaysOnOldTimeline,
     kPrintsNoName,
+    kBreaksUnderDdl,
     kKillBreaksList,
   };
   ModelRecipe(Flaw flaw, plan::BackupProcedure procedure) : flaw_(flaw), procedure_(procedure) {}
@@ -68,8 +70,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   absl::StatusOr<Period> Perform(uint32_t backup, const plan::Step& step) override {
     const Drill& drill = step.drill();
     const Drill::Fault fault = drill.fault();
-    const bool passes = fault == Drill::NO_FAULT || fault == Drill::POWER_AFTER || fault == Drill::PAUSE ||
-                        fault == Drill::TWICE || fault == Drill::EXPIRY;
+    const bool passes = fault == Drill::NO_FAULT || fault == Drill::POWER_AFTER || plan::StandsStill(fault);
     Period period{.command = {.succeeded = passes}, .seen = {.before = StateAt(present_), .earliest = 1, .latest = 1}};
     if (fault == Drill::NO_FAULT) period.calls = CallsOf(drill.action());
     if (fault != Drill::NO_FAULT) period.command.strike = {.fault = fault};
@@ -181,7 +182,9 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   }
 
   void Backup(uint32_t number, Drill::Fault fault, CommandRun* command) {
-    const bool is_whole = command->succeeded && (fault != Drill::POWER_AFTER || flaw_ != Flaw::kNoSync);
+    const bool is_spoilt = (fault == Drill::POWER_AFTER && flaw_ == Flaw::kNoSync) ||
+                           (fault == Drill::CHANGES && flaw_ == Flaw::kBreaksUnderDdl);
+    const bool is_whole = command->succeeded && !is_spoilt;
     command->succeeded = command->succeeded || (fault == Drill::FULL_DISK && flaw_ == Flaw::kHidesFullDisk);
     is_list_broken_ = is_list_broken_ || (fault == Drill::KILL && flaw_ == Flaw::kKillBreaksList);
     stored_.push_back(
