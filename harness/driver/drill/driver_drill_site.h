@@ -40,7 +40,7 @@ class DriverDrillSite final : public DrillSite {
     uint64_t load_ms = 0;
     // ObjectId::Whole of all objects before --load and the recipe's `setup`; nullopt if there is neither.
     std::optional<std::set<std::string>> sample_objects = {};
-    WrittenFolders folders = {};  // in which a pair of commands keeps backups
+    WrittenFolders folders = {};  // outside the repository, in which the backup command leaves files
   };
   struct Options {
     BackupCommands commands;

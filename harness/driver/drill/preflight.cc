@@ -130,9 +130,9 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   return results;
 }
 
-// Makes two backups with the folders of the preparation on the disk, since the second one also handles the first.
-// Returns nothing if the first one fails. Otherwise it returns how many have succeeded, the folders that can lie on the
-// disk, an empty text, and those that can't.
+// Makes backups with the folders of the preparation on the disk. A pair makes two, since its second one also handles
+// the first. Returns nothing if the first one fails. Otherwise it returns how many have succeeded, the folders that can
+// lie on the disk, an empty text, and those that can't.
 Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation& preparation) {
   options.image = preparation.image;
   options.keeps_data = false;
@@ -142,15 +142,17 @@ Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation&
   const SharedFolders folders;
   const plan::DrillFaults faults =
       preparation.folders.reached.empty() ? plan::DrillFaults::kNone : plan::DrillFaults::kDefault;
-  DriverDrillSite site(*std::move(system), {.commands = options.backup, .faults = faults, .preparation = preparation},
-                       &folders);
+  DriverDrillSite::Options of_site = SiteOptionsOf(options.backup, {});
+  of_site.faults = faults;
+  of_site.preparation = preparation;
+  DriverDrillSite site(*std::move(system), of_site, &folders);
   plan::Step step;
   step.mutable_drill()->set_pace(1'000'000);
   step.mutable_drill()->set_is_calm(true);
   if (!site.Open().ok() || !site.KeepMachine().ok()) return {};
   Writes writes;
   uint32_t made = 0;
-  for (; made < 2; ++made) {
+  for (; made < (options.backup.recipe ? 1 : 2); ++made) {
     const absl::StatusOr<DrillSite::Period> saved = site.Perform(made + 1, step);
     if (!saved.ok() || !saved->command.succeeded) break;
     std::ranges::move(command->details().counts.value_or(OperationCounts()).moves, std::back_inserter(writes.moves));
@@ -158,7 +160,7 @@ Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation&
   for (const std::filesystem::path& file : site.ChangedFiles()) {
     if (MayBePartOfBackup(file)) {
       writes.files.push_back(file);
-    } else if (options.backup.is_durable && MayPointToBackup(file)) {
+    } else if (site.Procedure().is_durable && MayPointToBackup(file)) {
       writes.pointers.push_back(file);
     }
   }
@@ -231,8 +233,7 @@ absl::StatusOr<DriverDrillSite::Preparation> Preflight(const LiveSystem::Options
     preparation.sample_objects.emplace(results->begin() + 3, results->end());
     if (!preparation.image.empty() && !options.keeps_data) RemoveAllBeside(preparation.image);
   }
-  const bool is_pair = options.backup.covers != covers_missing && !options.backup.recipe;
-  if (has_faults && is_pair && ProcedureOf(options.backup, description).can_be_reset) {
+  if (has_faults && options.backup.covers != covers_missing && ProcedureOf(options.backup, description).can_be_reset) {
     if (absl::Status found = FindWrittenFolders(options, &preparation); !found.ok()) return found;
   }
   return preparation;
