@@ -64,6 +64,11 @@ bool HasSettings(const plan::Plan& plan, const NamedPatterns& wanted) {
 std::string NameInClauses(const plan::Step& step) {
   if (step.has_procedure()) return "procedure " + step.procedure().name();
   if (step.snapshot().has_restore()) return "restore";
+  if (step.has_drill()) {
+    const plan::Drill& drill = step.drill();
+    const plan::Drill::Fault fault = drill.fault() != plan::Drill::NO_FAULT ? drill.fault() : drill.restore_fault();
+    return plan::Drill::Action_Name(drill.action()) + " " + plan::Drill::Fault_Name(fault);
+  }
   const bool loses_power = step.fault().crash().kind() == fault::Crash::POWER_LOSS ||
                            step.fault().crash_all().kind() == fault::Crash::POWER_LOSS;
   return loses_power ? "power-loss" : "";

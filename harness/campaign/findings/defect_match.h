@@ -9,7 +9,8 @@
 //   "difference": {...}        one difference has these patterns in its kind, name, change, expected and seen
 //   "first_difference": {...}  the first one has them
 //   "settings": {NAME: WHOLE}  the plan has these settings
-//   "steps": [WHOLE...]        the plan has these steps in this order: "procedure NAME", "power-loss" or "restore"
+//   "steps": [WHOLE...]        the plan has these steps in this order: "procedure NAME", "power-loss", "restore",
+//                              or the action and the fault of a drill, as in "EXPIRE KILL"
 //   "commands": [NAME...]      the plan's workloads can send each of these native commands
 //
 // A mistake in a user's commands looks like many defects, and is far more likely. So findings about those have a list

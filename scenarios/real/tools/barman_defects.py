@@ -48,3 +48,32 @@ def other_history(control: bool) -> Outcome:
     run("barman", "archive-wal", "main")
     backup = barman.back_up()
     return "kept", result_or_error(lambda: barman.restore(backup, "--target-immediate", "--target-action=promote"))
+
+
+def segment_not_synced(control: bool) -> Outcome:
+    """put-wal gives a segment its name before it syncs it. The control asks only whether the segment is synced at all."""
+    barman = Barman()
+    segment = barman.server.sql("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
+    run("strace", "--follow-forks", "--output=calls", "--decode-fds=path", "--trace=fsync,fdatasync,syncfs,sync,rename",
+        "barman-wal-archive", "localhost", "main", f"data/pg_wal/{segment}")
+    before, rename, after = Path("calls").read_text().partition(f'/incoming/{segment}") = 0')
+    if not rename:
+        raise Failed("the segment was not renamed")
+    return "a sync", "a sync" if re.search(rf"sync\(\d+<.*{segment}", before + after * control) else "no sync before the rename"
+
+
+def half_deleted(control: bool) -> Outcome:
+    """The deletion of a backup is killed after some of its files. The control is killed before the first one."""
+    barman = Barman()
+    backup = barman.back_up()
+    data = Path("home/main/base", backup, "data")
+    files = {path.relative_to(data) for path in data.glob("base/*/*")}
+    barman.back_up()
+    if status_of(*with_fault("unlinkat", f"error=EIO:signal=KILL:when={1 if control else 400}"), "barman", "delete", "main", backup) == 0:
+        raise Failed("the fault has not struck")
+    if backup not in barman.done():
+        return "not offered", "not offered"
+    print(f"the backup has the status DONE, and barman check has status {status_of('barman', 'check', 'main')}")
+    run("barman", "recover", "main", backup, str(Path("restored").resolve()))
+    missing = files - {path.relative_to("restored") for path in Path("restored").glob("base/*/*")}
+    return "all files", f"barman recover succeeds, and {len(missing)} files of tables are missing" if missing else "all files"

@@ -28,6 +28,8 @@ DEFECTS = {
     "barman-info-not-synced": barman_defects.info_not_synced,
     "barman-index-lacks-segment": barman_defects.index_lacks_segment,
     "barman-other-history": barman_defects.other_history,
+    "barman-segment-not-synced": barman_defects.segment_not_synced,
+    "barman-half-deleted": barman_defects.half_deleted,
     "pgbackrest-other-history": pgbackrest_defects.other_history,
     "pgbackrest-unreadable-segment": pgbackrest_defects.unreadable_segment,
     "pgbackrest-delta-not-synced": pgbackrest_defects.delta_not_synced,
