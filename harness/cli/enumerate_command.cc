@@ -134,8 +134,9 @@ absl::StatusOr<campaign::EnumerationSummary> TryList(const campaign::Options& op
     const run::Result& result = ran.report.result();
     const bool is_new = campaign::CountsOf(progress).done() > summary.tried;
     summary.tried += is_new ? 1 : 0;
-    summary.struck += is_new && !ran.has_missed ? 1 : 0;
-    summary.passed += is_new && !ran.has_missed && result.verdict() == run::Result::PASS ? 1 : 0;
+    const bool has_struck = is_new && ran.is_in_scope && !ran.has_missed;
+    summary.struck += has_struck ? 1 : 0;
+    summary.passed += has_struck && result.verdict() == run::Result::PASS ? 1 : 0;
     summary.vacuous += result.verdict() == run::Result::VACUOUS ? 1 : 0;
     summary.unknown += result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN ? 1 : 0;
     if (result.verdict() == run::Result::BROKEN && (result.is_past_limit() || summary.tried == 0))

@@ -118,7 +118,7 @@ class Sqlite(InFolder):
     def test_a_list_of_tables_that_is_out_of_date_is_found_if_ddl_is_allowed(self) -> None:
         need_abilities(HOLDFAST, DISK)
         ddl = ["enumerate", "--recipe=mine", "--setting=RESTORE=cp", "--fault=CHANGES", "--folders=0"]
-        self.assertRegex(self.holdfast(*ddl), r"PASS: (\d+) of \1 points tried, \1 struck")
+        self.assertRegex(self.holdfast(*ddl), "PASS: .* [1-9][0-9]* struck")
         # The script takes the names of the tables first, and drops the others from its copy.
         tables = "SELECT group_concat(quote(name)) FROM sqlite_schema"
         self.replace(self.recipe / "backup", "sqlite3 -bail", f'names=$(sqlite3 "$SQLITE_DATABASE" "{tables}")\n'
@@ -129,6 +129,17 @@ class Sqlite(InFolder):
         self.assertIn("exits with 0 although native commands ran", self.holdfast(*ddl, status=1))
         self.replace(self.recipe / "recipe.textproto", "allows_ddl: true\n", "")
         self.holdfast(*ddl)
+
+    def test_a_fault_that_has_no_place_does_not_pass(self) -> None:
+        self.assertIn(" 0 struck", self.holdfast("enumerate", "--recipe=mine", "--setting=RESTORE=cp", "--fault=CUT", status=3))
+
+    def test_a_power_loss_reaches_files_outside_the_repository(self) -> None:
+        need_abilities(HOLDFAST, DISK)
+        (store := self.folder / "store").mkdir()
+        self.replace(self.recipe / "backup", 'mv "$new" ', f'cp "$new/db" {store}/"$name"\nmv "$new" ')
+        self.replace(self.recipe / "restore", 'cp "$backup/db"', f'cp {store}/"$name"')
+        (self.folder / "plan").write_text(plan(BACKUP, f"{BACKUP} fault: POWER_AFTER", RESTORE="cp"))
+        self.assertIn("the power went", self.holdfast("run", "--recipe=mine", "--plan=plan", "--no-minimize", "--repeat=0", status=1))
 
     def test_the_lock_of_an_editor_and_a_script_that_is_called_do_no_harm(self) -> None:
         (self.recipe / ".#backup").symlink_to("me@host.1234")

@@ -1,8 +1,10 @@
 #include "harness/campaign/search/fault_list_run.h"
 
 #include <algorithm>
+#include <bit>
 #include <map>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -17,6 +19,7 @@ namespace {
 
 constexpr uint32_t kUnsavedEvery = 10;
 constexpr uint32_t kTriesMax = 4;
+constexpr uint32_t kFirstRankInBands = 3;
 // With this seed the repository has the rules of XFS, which keeps less than ext4.
 constexpr uint64_t kSeedOfList = 1;
 
@@ -31,6 +34,14 @@ std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const run::Result
     call.set_nth(calls.count());
   }
   return steps;
+}
+
+// A change to another saved state copies much of the repository. So the later ranks form ever wider bands, in which the
+// entries of one state stay together.
+std::tuple<uint32_t, uint32_t, uint32_t> TurnOf(const plan::ListEntry& entry) {
+  const uint32_t rank = entry.rank();
+  if (rank < kFirstRankInBands) return {rank, 0, 0};
+  return {std::bit_ceil(rank), entry.shared_steps(), rank};
 }
 
 // The entries of one set of choices, which share their children.
@@ -87,7 +98,7 @@ class ChoiceSetRun {
   std::optional<uint64_t> Next() {
     std::optional<int> best;
     for (int i = 0; i < progress_.entries_size(); ++i) {
-      if (!taken_.contains(i) && (!best || progress_.entries(i).rank() < progress_.entries(*best).rank())) best = i;
+      if (!taken_.contains(i) && (!best || TurnOf(progress_.entries(i)) < TurnOf(progress_.entries(*best)))) best = i;
     }
     if (best) taken_.insert(*best);
     return best;
@@ -120,6 +131,7 @@ class ChoiceSetRun {
     ran.report = Attributed(ran.trial, std::move(report));
     const run::Result& result = ran.report.result();
     const plan::ListEntry entry = progress_.entries(index);
+    ran.is_in_scope = IsWanted(entry);
     const bool is_judged = result.verdict() != run::Result::BROKEN && result.verdict() != run::Result::UNKNOWN;
     std::set<uint32_t> unjudged(progress_.unjudged().begin(), progress_.unjudged().end());
     if (is_judged) unjudged.erase(index);

@@ -35,6 +35,7 @@ struct ListedRun {
   std::string name;  // of the entry, with its choices
   Trial trial;
   TrialReport report;
+  bool is_in_scope = true;  // Otherwise it has only counted operations for the entries that are.
   bool has_missed = false;  // Its fault did not strike, and it will not run again.
 };
 

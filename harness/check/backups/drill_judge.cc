@@ -81,10 +81,6 @@ class MomentTable {
 std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
   BackupSeen& backup = periods_.emplace(periods() + 1, std::move(period)).first->second;
   for (const auto& [id, value] : backup.before) known_.insert(id.Whole());
-  if (backup.has_unseen_change) {
-    backup.transactions.push_back(WritesBetween(StateAfter(backup, backup.transactions.size()), backup.after));
-    backup.latest = backup.transactions.size();
-  }
   // Transactions write either parts of certain objects, such as rows, or whole objects of certain kinds, such as keys.
   std::set<std::pair<std::string, std::string>> of_transactions;
   for (const ObjectWrites& writes : backup.transactions) {
@@ -93,6 +89,7 @@ std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
       of_transactions.emplace(id.kind, id.parent);
     }
   }
+  if (backup.has_unseen_change) AddUnseenChange(&backup);
   std::vector<ObjectDifference> harmed;
   ObjectWrites in_doubt;
   const DatabaseState expected = StateAfter(backup, backup.transactions.size());
@@ -107,6 +104,7 @@ std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
       harmed.push_back(std::move(one));
     }
   }
+  if (backup.has_unseen_change) of_unknown_maker_.insert(new_wholes.begin(), new_wholes.end());
   if (backup.is_in_doubt) {
     if (backup.latest == backup.transactions.size()) ++backup.latest;
     backup.transactions.push_back(std::move(in_doubt));
@@ -118,6 +116,18 @@ std::optional<Violation> DrillJudge::OnPeriod(BackupSeen period) {
                                               : "backup.changes-data";
   return Checked(Violation(code, {{"snapshot", backup.backup}, {"difference_count", harmed.size()}},
                            DifferenceLines(harmed, kinds_)));
+}
+
+// The backup command has gone on meanwhile. A native command leaves alone what that or the user has made, and a new
+// object may be of either, so it counts as the backup command's.
+void DrillJudge::AddUnseenChange(BackupSeen* backup) const {
+  ObjectWrites writes = WritesBetween(StateAfter(*backup, backup->transactions.size()), backup->after);
+  std::erase_if(writes, [this](const auto& write) {
+    const std::string whole = write.first.Whole();
+    return !known_.contains(whole) || made_by_command_.contains(whole) || users_objects_.contains(whole);
+  });
+  backup->transactions.push_back(std::move(writes));
+  backup->latest = backup->transactions.size();
 }
 
 bool DrillJudge::MustComeBack(const ObjectId& id) const {
@@ -239,6 +249,7 @@ int64_t DrillJudge::TransactionsBefore(Moment moment) const {
 
 std::set<std::string> DrillJudge::WrittenByCommand() const {
   std::set<std::string> wholes = made_by_command_;
+  for (const std::string& whole : of_unknown_maker_) wholes.erase(whole);
   for (const auto& [table, rows] : extended_by_command_) wholes.insert(table);
   return wholes;
 }

@@ -73,6 +73,7 @@ class DrillJudge final : public Judge {
   std::set<std::string> WrittenByCommand() const;
 
  private:
+  void AddUnseenChange(BackupSeen* backup) const;
   // Objects of the other kinds count only in the original.
   bool MustComeBack(const ObjectId& id) const;
   // Returns ObjectId::Whole of the objects among these that the original never had.
@@ -97,6 +98,7 @@ class DrillJudge final : public Judge {
   std::map<uint32_t, BackupSeen> periods_;
   std::set<std::string> known_;                          // ObjectId::Whole of everything that the original ever had
   std::set<std::string> made_by_command_;                // ObjectId::Whole
+  std::set<std::string> of_unknown_maker_;               // those of them that a native command may have made
   std::map<std::string, uint64_t> extended_by_command_;  // the user's tables to which it has added rows, and how many
   std::set<ObjectId> added_by_command_;                  // those rows
 };

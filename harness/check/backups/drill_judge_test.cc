@@ -90,17 +90,26 @@ TEST_F(DrillJudgeTest, ATransactionInDoubtExcusesOnlyWhatTransactionsWrite) {
 }
 
 TEST_F(DrillJudgeTest, ANativeCommandThatWasNotSeenIsInABackupWhollyOrNotAtAll) {
-  const ObjectId old_name = {"table", "", "sample"};
-  const ObjectId new_name = {"table", "", "renamed"};
+  const ObjectId index = {"index", "table sample", "by_a"};
   BackupSeen seen{.before = original_, .has_unseen_change = true};
-  original_.erase(old_name);
-  original_[new_name] = {};
+  original_[layout_].text = "with the column a";
+  original_[index] = {};
   seen.after = original_;
   EXPECT_FALSE(judge_.OnPeriod(seen));
   EXPECT_EQ(SentenceOf([](DatabaseState*) {}), "");
   EXPECT_EQ(SentenceOf([&seen](DatabaseState* state) { *state = seen.before; }), "");
-  EXPECT_NE(SentenceOf([&new_name](DatabaseState* state) { state->erase(new_name); }), "");
-  EXPECT_NE(SentenceOf([&old_name](DatabaseState* state) { (*state)[old_name] = {}; }), "");
+  EXPECT_NE(SentenceOf([&index](DatabaseState* state) { state->erase(index); }), "");
+}
+
+TEST_F(DrillJudgeTest, ANativeCommandThatWasNotSeenIsNotCreditedWithWhatTheBackupWrites) {
+  const ObjectId own = {"row", "table own", "1"};
+  BackupSeen seen{.before = original_, .has_unseen_change = true};
+  original_[own] = {"first"};
+  RowsWith("log", changed_)(&original_);
+  seen.after = original_;
+  const std::optional<Violation> harm = judge_.OnPeriod(seen);
+  EXPECT_EQ(harm ? harm->code : "", "backup.changes-data");
+  EXPECT_EQ(BackUp([&own](DatabaseState* state) { (*state)[own].text = "second"; }), "");
 }
 
 TEST_F(DrillJudgeTest, ABackupMayAddToALogAndDoWhatItLikesWithItsOwn) {

@@ -390,7 +390,7 @@ absl::Status DriverDrillSite::MakeNewServer(Server server, bool notes_paths) {
 
 absl::Status DriverDrillSite::PrepareServerDisk(const Target& target, Server server, const plan::Step& step) {
   absl::Status status = MountServerDisk();
-  if (step.drill().at_permille() == 0) return status;
+  if (step.drill().at_permille() == 0 && step.drill().restore_fault() == Drill::POWER_AFTER) return status;
   // Only a restore on such a disk shows what a restore does there.
   if (status.ok() && !counted_restores_[target.kind].on_server) {
     status = RunRestore(target, {}).status();

@@ -164,7 +164,7 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
   period->seen.has_crashed = fault.has_cut_power() || (drill_.fault() == Drill::CRASH && command.strike);
   if (status.ok()) status = Recover(period);
   if (drill_.fault() == Drill::CHANGES && command.strike) command.strike->commands = writer_.commands();
-  if (drill_.fault() == Drill::CHANGES && writer_.commands().empty()) command.strike.reset();
+  if (drill_.fault() == Drill::CHANGES && !writer_.has_done_a_command()) command.strike.reset();
   return status;
 }
 
@@ -172,7 +172,10 @@ absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command,
   absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
   if (!calls.ok()) return calls.status();
   // A power loss can't harm what has written nothing to the disk.
-  const auto changes = [](const Drill::Call& call) { return plan::CanStrikeAt(Drill::POWER, call); };
+  const auto changes = [this](const Drill::Call& call) {
+    if (drill_.action() != Drill::BACKUP) return plan::CanStrikeAt(Drill::POWER, call);
+    return call.operation() == "append" || call.operation() == "write";
+  };
   if (drill_.fault() == Drill::POWER_AFTER && std::ranges::any_of(*calls, changes)) {
     fault->CutPower();
     return fault->End();

@@ -23,17 +23,19 @@ using plan::Drill;
 
 constexpr int kLastKindsRead = 2;
 
-// Short appends are not among these, since those of a server are mostly lines of its log.
+// Short appends count only where there are no others, since those of a server are mostly lines of its log.
 Drill::Call CallOnServer(faults::DiskOperation operation, const CountedOperations& counted, uint32_t at_permille) {
-  uint64_t all = 0;
+  uint64_t whole = 0;
+  uint64_t short_ones = 0;
   for (const auto& [kind, count] : counted.on_server.value_or(std::vector<process::CallCount>())) {
-    all += kind.operation == operation && !kind.is_short ? count : 0;
+    if (kind.operation == operation) (kind.is_short ? short_ones : whole) += count;
   }
   Drill::Call call;
   call.set_program("*");
   call.set_operation(std::string(faults::DiskOperationName(operation)));
   call.set_shape("*");
-  call.set_nth(std::max<uint64_t>(1, plan::NthOf(all, at_permille)));
+  call.set_is_short(whole == 0 && short_ones > 0);
+  call.set_nth(std::max<uint64_t>(1, plan::NthOf(call.is_short() ? short_ones : whole, at_permille)));
   return call;
 }
 

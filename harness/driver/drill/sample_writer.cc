@@ -38,6 +38,7 @@ bool SampleWriter::Change(uint32_t seed, std::chrono::milliseconds patience,
   log_->has_unseen_change = true;
   Open(NativeRequest(seed), [](const Answer& answer, Log* log) {
     const bool is_done = answer.outcome() == Answer::ok;
+    log->has_done_a_command |= is_done;
     log->commands.push_back(is_done ? answer.native().command() : "(failed) " + answer.reason());
     log->is_in_doubt = !is_done && answer.outcome() != Answer::fail;
   });

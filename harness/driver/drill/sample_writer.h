@@ -44,6 +44,7 @@ class SampleWriter {
   const std::string& last_refusal() const { return log_->last_refusal; }
   // Returns the native commands that were answered, also those that were refused.
   const std::vector<std::string>& commands() const { return log_->commands; }
+  bool has_done_a_command() const { return log_->has_done_a_command; }
   // Returns whether the last native command is not among the committed ones, although it was sent.
   bool has_unseen_change() const { return log_->has_unseen_change; }
   // Returns whether the server may still be at work on that command, although its call has ended.
@@ -56,6 +57,7 @@ class SampleWriter {
     std::vector<check::ObjectWrites> committed;
     bool is_open = false;
     bool is_in_doubt = false;
+    bool has_done_a_command = false;
     bool has_unseen_change = false;
     std::string last_refusal;
     std::vector<std::string> commands;

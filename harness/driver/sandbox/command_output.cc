@@ -1,7 +1,6 @@
 #include "harness/driver/sandbox/command_output.h"
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 #include <string_view>
 
@@ -12,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "harness/history/utf8.h"
+#include "re2/re2.h"
 
 namespace holdfast::driver {
 namespace {
@@ -65,9 +65,10 @@ std::string EndOfLines(const std::vector<std::string>& lines, const Secrets& sec
 
 bool LooksLikeError(const std::string& line) {
   if (line.starts_with('+')) return false;  // `set -x` shows words such as ON_ERROR_STOP.
-  constexpr std::array kWords = {"error", "fatal", "panic", "failed:", "denied", "no such", "not found", "cannot"};
-  const std::string lower = absl::AsciiStrToLower(line);
-  return std::ranges::any_of(kWords, [&lower](const char* word) { return absl::StrContains(lower, word); });
+  // The name of a file, such as with_errors_or_warnings.frm or error.log, says nothing.
+  static const RE2 words(R"((?i)errors?($|[^\w.]|\.($|\s))|fatal|panic|failed:|denied|no such|not found|cannot)",
+                         RE2::Latin1);
+  return RE2::PartialMatch(line, words);
 }
 
 }  // namespace

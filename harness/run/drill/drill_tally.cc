@@ -57,7 +57,7 @@ constexpr std::array kSituationRows = {
     SituationRow{"restore: server's disk full", Drill::SERVER_DISK_FULL},
     SituationRow{"expiry during a restore", Drill::EXPIRY, Need::kExpire},
     SituationRow{"restore: power lost afterwards", Drill::POWER_AFTER, Need::kDurableRestore},
-    SituationRow{"DDL during a backup", Drill::CHANGES},
+    SituationRow{"native commands during a backup", Drill::CHANGES},
 };
 static_assert(kSituationRows.size() == static_cast<size_t>(Situation::kChanges) + 1);
 
