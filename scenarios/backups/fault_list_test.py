@@ -69,9 +69,8 @@ class Scripts(unittest.TestCase):
 
     def test_a_power_loss_does_not_hold_where_it_spares_files(self) -> None:
         copy = f"/tmp/{self.top.name}.gz"
-        output = self.verdict(0, f"{DUMP} >$HOLDFAST_BACKUP/db.gz; {DUMP} >{copy}", "$HOLDFAST_BACKUP/db.gz")
-        self.assertRegex(output, "power lost afterwards .*(no power loss reaches your files|wrong in 1 of 1)")
-        self.assertNotRegex(output, "power lost afterwards .*(held|wrong in 0)")
+        output = self.verdict(0, f"{DUMP} >$HOLDFAST_BACKUP/db.gz; {DUMP} >{copy}; sync", "$HOLDFAST_BACKUP/db.gz")
+        self.assertRegex(output, "power lost afterwards +not tested: no power loss reaches your files")
 
 
 if __name__ == "__main__":

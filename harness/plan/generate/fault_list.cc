@@ -136,7 +136,7 @@ std::vector<uint32_t> PermillesOf(Occurrences occurrences, uint32_t samples, uin
 }
 
 bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure& procedure) {
-  // What nobody has promised is only measured, and one place is enough for that.
+  // The harm of a fault is only measured unless the procedure promises to withstand it, so one place is enough.
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
   if (rule.fault == Drill::CHANGES && !procedure.allows_ddl && !rule.is_once) return false;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
