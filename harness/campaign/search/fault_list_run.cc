@@ -52,7 +52,8 @@ class ChoiceSetRun {
       : options_(options),
         scope_(scope),
         choices_(std::move(choices)),
-        list_(options.system->capabilities().backup, scope.samples),
+        list_(options.system->capabilities().backup, scope.samples,
+              progress->choice_set() == 0 ? plan::ChoiceSet::kFirst : plan::ChoiceSet::kFurther),
         progress_(*progress),
         taken_(progress->done().begin(), progress->done().end()) {}
 

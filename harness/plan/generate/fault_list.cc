@@ -28,6 +28,11 @@ constexpr size_t kBackupsForRotation = 10;
 constexpr uint32_t kUnreachedPace = 1'000'000;
 constexpr uint32_t kNativeCommands = 24;
 constexpr uint32_t kNativeCommandsMeanwhile = 16;
+// The operations of a program are divided into at most so many kinds.
+constexpr size_t kKindsMax = 6;
+constexpr size_t kKindsMaxForOverlookedWrites = 16;
+// Each situation has its first form among these ranks.
+constexpr uint32_t kRankMaxOfFurtherSituations = 2;
 
 enum Occurrences : uint8_t { kFirst = 1, kMiddle = 2, kLast = 4, kEnds = kFirst | kLast, kAllThree = kEnds | kMiddle };
 
@@ -38,23 +43,25 @@ struct FaultRule {
   Occurrences occurrences = kEnds;
   bool is_once = false;   // It strikes only one kind of these operations.
   bool is_after = false;  // as in Drill::Call
+  // Programs often overlook this error, and each kind of file may have its own code for it.
+  bool is_often_overlooked = false;
 };
 
 // The mistakes that are most common come first. A request that comes first or last has no data behind it, so requests
 // are also struck in the middle.
 constexpr std::array kWriterRules = {
     FaultRule{Drill::KILL, kRequestCall, kMiddle},
-    FaultRule{Drill::LAST_WRITE, "append", kLast},
+    FaultRule{.fault = Drill::LAST_WRITE, .operation = "append", .occurrences = kLast, .is_often_overlooked = true},
     FaultRule{Drill::FULL_DISK, kAnyWriteCall, kFirst},
     FaultRule{Drill::CUT, kRequestCall, kAllThree},
     FaultRule{Drill::KILL, kAnyWriteCall},
     FaultRule{Drill::KILL, kPipeCall, kMiddle},
     FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
-    FaultRule{Drill::IO_ERROR, kAnyWriteCall},
+    FaultRule{.fault = Drill::IO_ERROR, .operation = kAnyWriteCall, .is_often_overlooked = true},
     FaultRule{Drill::CRASH, kRequestCall, kMiddle},
     FaultRule{Drill::CRASH, kOpenDataCall, kAllThree},
     FaultRule{Drill::KILL, kOpenDataCall, kMiddle},
-    FaultRule{Drill::IO_ERROR, "close"},
+    FaultRule{.fault = Drill::IO_ERROR, .operation = "close", .is_often_overlooked = true},
     FaultRule{Drill::IO_ERROR, "sync"},
     FaultRule{Drill::IO_ERROR, "rename"},
     FaultRule{Drill::KILL, "rename", kFirst},
@@ -84,7 +91,10 @@ constexpr std::array kWriterRules = {
     FaultRule{Drill::EXPIRY, kAnyWriteCall, kEnds, /*is_once=*/true},
 };
 constexpr std::array kRestoreRules = {
-    FaultRule{Drill::IO_ERROR, "read", Occurrences(kMiddle | kLast)},
+    FaultRule{.fault = Drill::IO_ERROR,
+              .operation = "read",
+              .occurrences = Occurrences(kMiddle | kLast),
+              .is_often_overlooked = true},
     FaultRule{Drill::CUT, kRequestCall, kAllThree},
     FaultRule{Drill::KILL, kPipeCall, kMiddle},
     FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
@@ -148,6 +158,23 @@ std::string PlaceText(const Drill::Call& call) {
   return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
 }
 
+// Returns those kinds that need entries of this rule, and adds them and their programs to `places`.
+std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRule& rule, bool restores, ChoiceSet set,
+                                  std::set<std::string>* places) {
+  if (rule.is_once) return {};
+  const std::string fault =
+      absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault), rule.is_after ? " after " : " at ");
+  std::set<std::string> programs;
+  std::erase_if(kinds, [&](const Drill::Call& kind) {
+    const std::string program = absl::StrCat(fault, kind.program(), " ", kind.operation());
+    programs.insert(program);
+    const bool is_wanted = set == ChoiceSet::kFirst || rule.is_often_overlooked || !places->contains(program);
+    return !is_wanted || !places->insert(fault + PlaceText(kind)).second;
+  });
+  places->merge(programs);
+  return kinds;
+}
+
 Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint32_t permille) {
   Drill* const drill = step.mutable_drill();
   const bool restores = drill->action() == Drill::RESTORE;
@@ -170,7 +197,8 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
 
 }  // namespace
 
-FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples) : procedure_(procedure), samples_(samples) {
+FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceSet set)
+    : procedure_(procedure), samples_(samples), set_(set) {
   history_.assign(2, CalmStep(Drill::BACKUP));
   if (procedure.archives) history_.push_back(CalmStep(Drill::ARCHIVE));
   first_part_ = static_cast<uint32_t>(history_.size());
@@ -211,25 +239,29 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     const auto& [index, calls] = *step;
     const Drill& drill = history_[index].drill();
     const bool restores = drill.action() == Drill::RESTORE;
-    const bool is_counted_before = drill.action() == Drill::ARCHIVE && index >= first_part_;
-    if (is_counted_before) continue;
-    const bool needs_each_rule = met.emplace(drill.action(), drill.target()).second;
+    const bool is_counted_before = index >= first_part_ && !restores && drill.action() != Drill::EXPIRE;
+    if (is_counted_before && drill.action() == Drill::ARCHIVE) continue;
+    const bool is_first_set = set_ == ChoiceSet::kFirst;
+    const bool needs_each_fault =
+        met.emplace(drill.action(), drill.target()).second && (is_first_set || !is_counted_before);
+    const bool needs_each_rule = needs_each_fault && is_first_set && !is_counted_before;
+    std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
-      std::vector<Drill::Call> kinds = KindsOf(rule.operation, calls);
-      const std::vector<Drill::Call> all = kinds;
-      std::erase_if(kinds, [&](const Drill::Call& kind) {
-        return rule.is_once || !places
-                                    ->insert(absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
-                                                          rule.is_after ? " after " : " at ", PlaceText(kind)))
-                                    .second;
-      });
-      if (kinds.empty() && !all.empty() && needs_each_rule) kinds = {all.front()};
+      const bool is_fine = rule.is_often_overlooked && is_first_set && !restores;
+      const std::vector<Drill::Call> all =
+          KindsOf(rule.operation, calls, is_fine ? kKindsMaxForOverlookedWrites : kKindsMax);
+      if (all.empty()) continue;
+      std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, set_, places);
+      const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked;
+      if (kinds.empty() && (needs_each_rule || (needs_each_fault && is_due))) kinds = {MainKindOf(all, calls)};
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
       for (const Drill::Call& kind : kinds) {
-        for (const uint32_t permille : PermillesOf(rule.occurrences, samples_, kind.nth())) {
+        std::vector<uint32_t> permilles = PermillesOf(rule.occurrences, samples_, kind.nth());
+        if (!is_first_set && samples_ <= 2) permilles.resize(1);
+        for (const uint32_t permille : permilles) {
           entries.push_back(EntryOf(index, ++rank, {StruckStep(history_[index], rule, kind, permille)}));
           if (goes_on) *entries.back().add_steps() = CalmStep(Drill::BACKUP);
           goes_on &= !procedure_.is_recipe;
@@ -239,7 +271,9 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   }
   const bool is_through = counted.calls.contains(counting.shared_steps() + counting.steps_size() - 1);
   if (CountsLast(counting) || !is_through) return entries;
-  std::ranges::move(Situations(counted.possible), std::back_inserter(entries));
+  std::ranges::copy_if(Situations(counted.possible), std::back_inserter(entries), [this](const ListEntry& entry) {
+    return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
+  });
   if (counted.keeps_only_newest) {
     entries.push_back(EntryOf(first_part_, 2, std::vector<Step>(kBackupsForRotation, CalmStep(Drill::BACKUP))));
   }

@@ -6,8 +6,9 @@
 // has left behind: it follows each fault of a pair, and the first of each sort in the far longer list of a recipe.
 // Other entries bring about situations that have no place, such as a failover.
 //
-// A place that an earlier step or an earlier set of choices had gets no further entries. Each step and each set still
-// meets each fault at each operation once.
+// A place that another step had gets no further entries, but each action still meets each fault at each operation once.
+// A further set of choices mostly runs the same code on files of other names. So it meets each fault once in each
+// action, and at each program that is new to that fault. Its new places get only the errors that are often overlooked.
 //
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 
@@ -34,10 +35,12 @@ struct CountedHistory {
   bool keeps_only_newest = false;   // A pair keeps its backups in a place of its own, and may rotate them there.
 };
 
+enum class ChoiceSet : uint8_t { kFirst, kFurther };
+
 class FaultList {
  public:
   // Each place is tried at so many `samples` of its occurrences, if that is more than its first and its last one.
-  explicit FaultList(const BackupProcedure& procedure, uint32_t samples = 2);
+  FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceSet set);
 
   // Returns the entries with which each set of choices begins. One of them counts.
   std::vector<ListEntry> FirstEntries() const;
@@ -57,6 +60,7 @@ class FaultList {
 
   const BackupProcedure procedure_;
   const uint32_t samples_;
+  const ChoiceSet set_;
   std::vector<Step> history_;
   uint32_t first_part_ = 0;  // These steps are counted by themselves, so that faults can begin early.
 };

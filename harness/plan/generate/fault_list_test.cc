@@ -42,7 +42,8 @@ std::vector<Drill::Call> CallsOfDump(uint64_t writes = 40) {
           Counted("mv", "rename", "#.gz", 1),          Counted("cat", "open", "#.gz", 1)};
 }
 
-// Returns the names of all entries of one set of choices, if each step makes these operations.
+// Returns the names of all entries of one set of choices, if each step makes these operations. It is the
+// first set if there are no places yet.
 std::vector<std::string> WholeList(const BackupProcedure& procedure, const std::vector<Drill::Call>& calls,
                                    std::set<std::string>* places, uint32_t samples = 2) {
   Capabilities system;
@@ -50,7 +51,7 @@ std::vector<std::string> WholeList(const BackupProcedure& procedure, const std::
   system.objects_max = 1;
   system.abilities = {Ability::kDrills};
   system.backup = procedure;
-  const FaultList list(procedure, samples);
+  const FaultList list(procedure, samples, places->empty() ? ChoiceSet::kFirst : ChoiceSet::kFurther);
   std::vector<ListEntry> entries = list.FirstEntries();
   std::vector<std::string> names;
   for (size_t i = 0; i < entries.size(); ++i) {
@@ -115,15 +116,39 @@ TEST(FaultListTest, ItDoesNotDependOnTheOrderOrTheNumberOfOperations) {
   }
 }
 
-TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultOnceAndAllNewPlaces) {
-  std::vector<Drill::Call> calls = {Counted("a", "sync", "one", 1), Counted("a", "sync", "two", 1)};
+TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultOnce) {
+  constexpr BackupProcedure kRecipe = {.is_durable = true, .is_recipe = true, .expires = true, .has_timelines = true};
   std::set<std::string> places;
-  EXPECT_THAT(WholeList({}, calls, &places), Contains(HasSubstr("sync two")));
-  const std::vector<std::string> again = WholeList({}, calls, &places);
-  EXPECT_THAT(again, Contains(HasSubstr("sync one")));
-  EXPECT_THAT(again, Not(Contains(HasSubstr("sync two"))));
-  calls.push_back(Counted("a", "sync", "zero", 1));
-  EXPECT_THAT(WholeList({}, calls, &places), Contains(HasSubstr("sync zero")));
+  const std::vector<std::string> first = WholeList(kRecipe, CallsOfDump(), &places);
+  const std::vector<std::string> further = WholeList(kRecipe, CallsOfDump(), &places);
+  for (const char* fault : {"KILL", "LAST_WRITE", "FULL_DISK", "CUT", "IO_ERROR at gzip any-write",
+                            "IO_ERROR at gzip close", "CRASH", "POWER after", "PAUSE", "CHANGES", "TWICE", "EXPIRY"}) {
+    EXPECT_THAT(further, Contains(HasSubstr(absl::StrCat(": BACKUP ", fault))).Times(1));
+  }
+  for (const char* other : {"BACKUP POWER_AFTER", "EXPIRE KILL", "EXPIRE POWER_AFTER", "RESTORE NAME CUT",
+                            "SERVER_DISK_FULL", "FAIL_OVER", "RETURN_TO_FILES"}) {
+    EXPECT_THAT(further, Contains(HasSubstr(other)));
+  }
+  EXPECT_THAT(first, testing::IsSupersetOf(further));
+}
+
+TEST(FaultListTest, AFurtherSetOfChoicesGetsOverlookedErrorsAtNewFilesAndAllFaultsAtNewPrograms) {
+  std::vector<Drill::Call> calls = CallsOfDump();
+  std::set<std::string> places;
+  WholeList({}, calls, &places);
+  calls.insert(calls.end(), {Counted("gzip", "close", "toc", 1), Counted("gzip", "create", "toc", 1),
+                             Counted("tee", "create", "one", 1), Counted("tee", "create", "two", 1)});
+  const std::vector<std::string> further = WholeList({}, calls, &places);
+  for (const char* place : {"gzip close toc", "tee create one", "tee create two"}) {
+    EXPECT_THAT(further, Contains(HasSubstr(place)));
+  }
+  EXPECT_THAT(further, Not(Contains(HasSubstr("gzip create"))));
+}
+
+TEST(FaultListTest, AFaultThatStrikesOnceAimsAtTheData) {
+  const std::vector<Drill::Call> calls = {Counted("a", "append", "a.label", 1), Counted("a", "append", "data", 50)};
+  EXPECT_THAT(WholeList({}, calls), Contains(HasSubstr("TWICE at a any-write data")));
+  EXPECT_THAT(WholeList({}, calls), Not(Contains(HasSubstr("TWICE at a any-write a.label"))));
 }
 
 TEST(FaultListTest, SamplesLieBetweenTheEnds) {
@@ -153,7 +178,8 @@ TEST(FaultPlacesTest, ManyFilesBecomeFewPatternsThatCountThemAll) {
     }
   }
   std::vector<std::string> kinds;
-  for (const Drill::Call& kind : KindsOf("sync", calls)) kinds.push_back(absl::StrCat(kind.shape(), " ", kind.nth()));
+  for (const Drill::Call& kind : KindsOf("sync", calls, 6))
+    kinds.push_back(absl::StrCat(kind.shape(), " ", kind.nth()));
   EXPECT_THAT(kinds, ElementsAre("#/data/*/*.frm 52", "#/data/*/*.ibd 52", "#/info 1"));
 }
 

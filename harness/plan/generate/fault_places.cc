@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -16,9 +17,8 @@
 namespace holdfast::plan {
 namespace {
 
-// Errors of writes are those that programs most often overlook, and each kind of file may have its own code for them.
-constexpr size_t kWrittenKindsMax = 16;
-constexpr size_t kOtherKindsMax = 6;
+// Counts vary from run to run and the list must not, so they only tell frequent operations from rare ones.
+constexpr uint64_t kFrequent = 10;
 
 struct Coarseness {
   size_t folders = 0;         // So many are kept.
@@ -52,7 +52,7 @@ std::set<std::string> FewPatterns(const std::set<std::string>& shapes, size_t mo
 
 }  // namespace
 
-std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted) {
+std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted, size_t most) {
   const bool writes = operation == kAnyWriteCall || operation == "append";
   Drill::Call kind;
   kind.set_program("*");
@@ -66,8 +66,7 @@ std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector
   kind.set_operation(operation);
   for (const auto& [program, shapes] : shapes_of_program) {
     kind.set_program(program);
-    for (const std::string& pattern :
-         FewPatterns(shapes, writes || operation == "close" ? kWrittenKindsMax : kOtherKindsMax)) {
+    for (const std::string& pattern : FewPatterns(shapes, most)) {
       kind.set_shape(pattern);
       kind.set_is_short(operation == "append");
       if (CountOf(kind, counted) == 0) kind.clear_is_short();
@@ -77,6 +76,17 @@ std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector
   }
   std::ranges::stable_partition(kinds, [](const Drill::Call& one) { return absl::StrContains(one.shape(), '*'); });
   return kinds;
+}
+
+Drill::Call MainKindOf(const std::vector<Drill::Call>& kinds, const std::vector<Drill::Call>& counted) {
+  const auto weight_of = [&counted](const Drill::Call& kind) {
+    std::set<std::string> shapes;
+    for (const Drill::Call& call : counted) {
+      if (Matches(kind, call)) shapes.insert(call.shape());
+    }
+    return std::pair(kind.nth() >= kFrequent, shapes.size());
+  };
+  return *std::ranges::max_element(kinds, {}, weight_of);
 }
 
 }  // namespace holdfast::plan

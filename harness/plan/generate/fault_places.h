@@ -7,6 +7,7 @@
 #ifndef HARNESS_PLAN_GENERATE_FAULT_PLACES_H_
 #define HARNESS_PLAN_GENERATE_FAULT_PLACES_H_
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -14,10 +15,13 @@
 
 namespace holdfast::plan {
 
-// Returns the kinds of this operation, each with its count as `nth`. Patterns come before single files, and otherwise
-// the order is that of the names. Appends have the same patterns as writes in general, and are the short ones where
-// there are any.
-std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted);
+// Returns the kinds of this operation, each with its count as `nth`, and at most `most` of them for a program. Patterns
+// come before single files, and otherwise the order is that of the names. Appends have the same patterns as writes in
+// general, and are the short ones where there are any.
+std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted, size_t most);
+
+// Returns the kind that is most likely to carry the data, and not a label or a manifest. REQUIRES: there is a kind.
+Drill::Call MainKindOf(const std::vector<Drill::Call>& kinds, const std::vector<Drill::Call>& counted);
 
 }  // namespace holdfast::plan
 
