@@ -27,6 +27,7 @@ from holdfast_sdk import Refused, require, tools
 from holdfast_sdk.polling import eventually, poll, time_left
 from sqlite_settings import Settings
 from sqlite_shell import Database
+from sqlite_wal_restarts import DISABLED, DOWN, UNLOCKED, WalRestarts, has_read_lock
 
 RESTART_S = 0.1  # as RestartSec of systemd
 START_S = 4
@@ -44,6 +45,7 @@ class Litestream:
         self._lock = threading.Lock()  # of _process and _is_wanted
         self._is_wanted, self._is_disabled, self._is_retired = True, False, False
         self._is_settled = False
+        self._restarts, self._has_opened = WalRestarts(replica), False
         threading.Thread(target=self._supervise, daemon=True).start()
 
     def retire(self) -> None:
@@ -68,9 +70,12 @@ class Litestream:
             self._is_wanted = True
             self._launch()
         if self._is_disabled:
+            self._restarts.note(DISABLED)
             self._control("start", deadline)
             self._is_disabled = False
-        return eventually(lambda: self._sync(deadline), min(deadline, time.time() + START_S))
+        txid = eventually(lambda: self._sync(deadline), min(deadline, time.time() + START_S))
+        self._has_opened = True
+        return txid
 
     def stop(self, deadline: float, is_killed: bool = False) -> None:
         with self._lock:
@@ -84,12 +89,14 @@ class Litestream:
                 process.wait(time_left(deadline))
 
     def disable(self, deadline: float) -> None:
+        self._has_opened = False
         self._control("stop", deadline)
         self._is_disabled = True
 
     def run_alone(self, words: list[str], deadline: float) -> None:
         """Runs a command for which the service has to be stopped, and leaves it stopped."""
         self.stop(deadline)
+        self._restarts.note(DOWN)
         command = ["litestream", words[0], "-config", self._config, *(words[1:] or [self._database.path])]
         tools.finish(self._machine.start(command, stderr=subprocess.STDOUT), "litestream", deadline)
 
@@ -102,7 +109,7 @@ class Litestream:
         (path / "later").symlink_to(self._replica)
         point = {"latest": "", "txid": f"-txid={txid:016x}", "time": f"-timestamp={now}"}[restore_target(self._database.settings)]
         (path / "point").write_text(point)
-        return f"litestream sync -wait, at transaction {txid:x}; restored with {point or 'no option'}"
+        return f"litestream sync -wait, at transaction {txid:x}; {self._restarts.text()}; restored with {point or 'no option'}"
 
     def _control(self, word: str, deadline: float) -> None:
         command = ["litestream", word, "-socket", self._socket, self._database.path]
@@ -125,6 +132,8 @@ class Litestream:
 
     def _launch(self) -> None:
         if self._is_wanted and not self._is_retired and (self._process is None or self._process.poll() is not None):
+            self._restarts.note(DOWN)
+            self._has_opened = False
             with open(self._machine.log, "ab") as log:
                 self._process = self._machine.start(["litestream", "replicate", "-config", self._config], stdout=log,
                                                     stderr=subprocess.STDOUT)
@@ -134,7 +143,18 @@ class Litestream:
         while not self._is_retired:
             with self._lock, contextlib.suppress(Refused):
                 self._launch()
+                self._watch_lock()
+            self._restarts.read_new_files()
             time.sleep(RESTART_S)
+
+    def _watch_lock(self) -> None:
+        """From the moment at which it has opened the database, Litestream should always have its read lock."""
+        if self._process is None or not self._is_wanted or self._is_disabled:
+            return
+        if has_read_lock(self._process.pid):
+            self._has_opened = True
+        elif self._has_opened and self._process.poll() is None:
+            self._restarts.note(UNLOCKED)
 
 
 def restore_target(settings: Settings) -> str:
