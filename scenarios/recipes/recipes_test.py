@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 """Property: the recipes that ship pass, and each mistake of mistakes.py is found.
 
-Usage: recipes_test.py HOLDFAST right|wrong [--programs=DIR] [--duration=TIME] [--only=PATTERN] [--system=NAME]. A right recipe
-gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get the list of faults and then random plans
-instead, and a right one may meet only the defects that are known.
+Usage: recipes_test.py HOLDFAST right|wrong [--programs=DIR] [--duration=TIME [--no-short-cuts]] [--only=PATTERN] [--system=NAME].
+A right recipe gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get the list of faults and then
+random plans instead. A right one may then meet only the defects that are known, and a wrong one has the choices of its written plan.
 """
 import argparse
 import functools
@@ -54,7 +54,8 @@ def option_of(recipe: str, name: str) -> list[str]:
     return re.findall(r'"(.*?)"', line)
 
 
-def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Path], duration: str) -> None:
+def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Path], search: list[str]) -> None:
+    """`search` has the flags for the list of faults, or none."""
     if recipe in FAIL_WITHOUT_FAULTS:
         raise unittest.SkipTest(FAIL_WITHOUT_FAULTS[recipe])
     flags = [f"--programs={folder}" for folder in programs]
@@ -70,10 +71,11 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             (copy / file).write_text(text)
         command = [holdfast, "run", *flags, f"--recipe={copy}"]
         if not mistake:
-            limit = [f"--duration={duration}", "--out=out", "--known=all"] if duration else ["--faults=none", "--plans=1", "--seed=1"]
-            expect_pass(run_once([*command, *limit]), " held in [1-9]")
-        elif duration:
-            expect_finding(run_once([*command, f"--duration={duration}", "--seed=1"]), mistake.finding, is_search=True)
+            limit = [*search, "--out=out", "--known=all"] if search else ["--faults=none", "--plans=1", "--seed=1"]
+            expect_pass(run_once([*command, *limit], jobs=2 if search else 1), " held in [1-9]")
+        elif search:
+            choices = [f"--setting={name}={value}" for name, value in re.findall(r'name: "(\w+)" value: "(.*?)"', mistake.finding.plan)]
+            expect_finding(run_once([*command, *search, *choices, "--seed=1"], jobs=2), mistake.finding, is_search=True)
         else:
             expect_finding(run_once([*command, "--disk=xfs"], mistake.finding.plan), mistake.finding, is_search=False)
 
@@ -84,6 +86,7 @@ def main() -> int:
     parser.add_argument("kind", choices=["right", "wrong"])
     parser.add_argument("--programs", default="")
     parser.add_argument("--duration", default="")
+    parser.add_argument("--no-short-cuts", action="store_true")
     parser.add_argument("--only", default="")
     parser.add_argument("--system", default="")
     options = parser.parse_args()
@@ -92,7 +95,8 @@ def main() -> int:
     cases: list[tuple[str, str, Mistake | None]] = [(mistake.name, mistake.recipe, mistake) for mistake in MISTAKES]
     if options.kind == "right":
         cases = [(file.parent.name, file.parent.name, None) for file in sorted(HERE.glob("*/recipe.textproto"))]
-    tests = {name: functools.partial(check, recipe, mistake, options.holdfast, programs, options.duration)
+    search = [f"--duration={options.duration}", *["--no-short-cuts"] * options.no_short_cuts] if options.duration else []
+    tests = {name: functools.partial(check, recipe, mistake, options.holdfast, programs, search)
              for name, recipe, mistake in cases
              if re.search(options.only, name) and options.system in ("", *option_of(recipe, "system"))}
     if not tests:
