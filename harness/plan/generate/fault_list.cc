@@ -31,7 +31,7 @@ constexpr uint32_t kNativeCommandsMeanwhile = 16;
 // The operations of a program are divided into at most so many kinds.
 constexpr size_t kKindsMax = 6;
 constexpr size_t kKindsMaxForOverlookedWrites = 16;
-// Each situation has its first form among these ranks.
+// Each situation has its first forms among these ranks.
 constexpr uint32_t kRankMaxOfFurtherSituations = 2;
 
 enum Occurrences : uint8_t { kFirst = 1, kMiddle = 2, kLast = 4, kEnds = kFirst | kLast, kAllThree = kEnds | kMiddle };
@@ -204,8 +204,9 @@ FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceS
   first_part_ = static_cast<uint32_t>(history_.size());
   // A replay ends silently at a file that it can't read only if the backup does not need that file.
   if (procedure.archives) history_.insert(history_.end(), 3, CalmStep(Drill::ARCHIVE));
-  if (procedure.restores_latest) history_.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
   if (procedure.restores_names) history_.push_back(CalmStep(Drill::RESTORE));
+  // For the same reason this restore comes second: of two steps, the later one gets the places that both have.
+  if (procedure.restores_latest) history_.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
   const uint32_t backups =
       procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
   for (uint32_t made = 2; made < backups; ++made) history_.push_back(CalmStep(Drill::BACKUP));
@@ -316,7 +317,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
     step.mutable_drill()->set_at_permille(permille);
     add({step});
   }
-  rank = 1;
+  rank = 0;
   for (const uint32_t permille : {0, 1000, 500}) {
     if (!procedure_.restores_durably || !possible.contains(Drill::POWER_AFTER) ||
         (permille > 0 && !procedure_.restores_over_old))
@@ -336,7 +337,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
   }
   if (!procedure_.has_timelines || !possible.contains(Drill::NO_FAULT)) return entries;
   for (const Drill::Action fork : {Drill::FAIL_OVER, Drill::RETURN_TO_FILES}) {
-    rank = 1;
+    rank = 0;
     // The branch that is given up has a backup, or a short or a long part of the archive.
     for (const size_t archivings : {0, 1, 8}) {
       if (archivings > 0 && !procedure_.archives) break;
@@ -351,7 +352,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
   const Step back = CalmStep(Drill::RETURN_TO_FILES);
   add({keep, CalmStep(Drill::FAIL_OVER), backup, back, backup});
   if (!procedure_.archives) return entries;
-  rank = 1;
+  rank = 0;
   if (procedure_.restores_names) add({keep, CalmStep(Drill::RESTORE_AND_GO_ON), backup, back, backup});
   if (procedure_.restores_names) add({CalmStep(Drill::RESTORE_AND_GO_ON), backup});
   if (procedure_.restores_latest) add({CalmStep(Drill::RESTORE_AND_GO_ON, Drill::LATEST), backup});

@@ -151,6 +151,12 @@ TEST(FaultListTest, AFaultThatStrikesOnceAimsAtTheData) {
   EXPECT_THAT(WholeList({}, calls), Not(Contains(HasSubstr("TWICE at a any-write a.label"))));
 }
 
+TEST(FaultListTest, TheArchiveFailsWhereNoBackupNeedsIt) {
+  const std::vector<Drill::Call> calls = {Counted("tar", "read", "base", 900), Counted("cp", "read", "wal/#", 5)};
+  EXPECT_THAT(WholeList({.is_recipe = true, .restores_latest = true, .archives = true}, calls),
+              Contains(HasSubstr("RESTORE LATEST IO_ERROR at cp read wal/#, last")));
+}
+
 TEST(FaultListTest, SamplesLieBetweenTheEnds) {
   std::set<std::string> places;
   EXPECT_THAT(WholeList({}, {Counted("a", "sync", "file", 100)}, &places, 5), Contains(HasSubstr("sync file, 75 %")));
