@@ -75,6 +75,7 @@ std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector
     }
   }
   std::ranges::stable_partition(kinds, [](const Drill::Call& one) { return absl::StrContains(one.shape(), '*'); });
+  std::ranges::stable_partition(kinds, [](const Drill::Call& one) { return one.nth() >= kFrequent; });
   return kinds;
 }
 

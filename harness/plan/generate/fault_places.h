@@ -15,9 +15,9 @@
 
 namespace holdfast::plan {
 
-// Returns the kinds of this operation, each with its count as `nth`, and at most `most` of them for a program. Patterns
-// come before single files, and otherwise the order is that of the names. Appends have the same patterns as writes in
-// general, and are the short ones where there are any.
+// Returns the kinds of this operation, each with its count as `nth`, and at most `most` of them for a program. Frequent
+// ones come first, then patterns before single files, and otherwise the order is that of the names. Appends have the
+// same patterns as writes in general, and are the short ones where there are any.
 std::vector<Drill::Call> KindsOf(const std::string& operation, const std::vector<Drill::Call>& counted, size_t most);
 
 // Returns the kind that is most likely to carry the data, and not a label or a manifest. REQUIRES: there is a kind.
