@@ -8,11 +8,13 @@ is 1 if the defect shows, 0 if it does not, and 2 if the steps could not be carr
 from __future__ import annotations
 
 import argparse
+import contextlib
 import os
 import pwd
 import sys
 import tempfile
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from scratch_server import Disk, Failed, Server, cleanup, restore, run
 
@@ -105,6 +107,31 @@ def before_dump(statements: list[str], instead: list[str], question: str) -> Cal
     return show
 
 
+def rename_stops_prepare(control: bool) -> Outcome:
+    """Tables get new names all through an incremental backup, so that some do while it lists the files. The control takes a full one."""
+    server, tables = with_tables(), range(40)
+    server.sql(*(f"CREATE TABLE r{table}_0 (id int)" for table in tables))
+    server.back_up("full")
+    for attempt in range(5):  # The race can also make the backup itself fail, which misleads nobody.
+        turns, later = range(attempt * 20, attempt * 20 + 20), f"later-{attempt}"
+        with contextlib.suppress(Failed), ThreadPoolExecutor() as client:
+            renames = client.submit(server.sql, *(f"RENAME TABLE r{n}_{turn} TO r{n}_{turn + 1}" for turn in turns for n in tables))
+            server.back_up(later, "" if control else "full")
+            renames.result()
+            return compare(server, lambda: restore(later) if control else restore("full", later))
+    raise Failed("no backup has succeeded")
+
+
+def alter_hides_foreign_key(control: bool) -> Outcome:
+    """An ALTER TABLE fails since the parent of a foreign key has lost its index, and a dump follows. The control has no such ALTER."""
+    server = with_tables()
+    server.sql("ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES u (id)", "SET foreign_key_checks = 0", "ALTER TABLE u DROP PRIMARY KEY")
+    if not control:
+        server.answer("ALTER TABLE t ADD n int, ALGORITHM=COPY")
+    question = "SELECT COUNT(*) FROM information_schema.innodb_sys_foreign"
+    return compare(server, server.dump, question)
+
+
 def partitions_not_synced(control: bool) -> Outcome:
     """The power goes right after a partitioned table was made and filled. In the control it has no partitions."""
     disk, server = Disk(), Server("disk/data")
@@ -121,6 +148,7 @@ def partitions_not_synced(control: bool) -> Outcome:
 EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES"]
 IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
+TAKE_OVER = "DROP TABLE t; RENAME TABLE u TO t"
 VERSIONING = ["ALTER TABLE t ADD SYSTEM VERSIONING", "SET system_versioning_alter_history = KEEP"]
 UNVERSIONED = [*VERSIONING, "ALTER TABLE t ADD n int WITHOUT SYSTEM VERSIONING"]
 VIEWS = ["CREATE VIEW v AS SELECT id FROM t", "CREATE VIEW w AS SELECT id FROM v WITH CHECK OPTION"]
@@ -146,6 +174,10 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-loses-table": import_into_new_table(1),
     "archive-table-returns": archive_table_returns,
     "partitions-not-synced": partitions_not_synced,
+    "reused-name-loses-table": during_increment("CREATE TABLE u (id int)", earlier=TAKE_OVER),
+    "reused-name-stops-prepare": during_increment("CREATE TABLE u (id int); UPDATE t SET name = 'x'", earlier=TAKE_OVER),
+    "rename-stops-prepare": rename_stops_prepare,
+    "alter-hides-foreign-key": alter_hides_foreign_key,
 }
 
 

@@ -15,9 +15,12 @@
 #include <functional>
 #include <iostream>
 #include <map>
+#include <regex>
 #include <utility>
 
 namespace {
+
+const char* defect_name = "";
 
 void Check(const rocksdb::Status& status) {
   if (status.ok()) return;
@@ -28,12 +31,21 @@ void Check(const rocksdb::Status& status) {
 std::string PathOf(const std::string& name) { return std::filesystem::current_path() / name; }
 
 // An empty value stands for a deletion.
-void Ingest(rocksdb::DB* db, const std::string& key, const std::string& value) {
+void Ingest(rocksdb::DB* db, const std::string& key, const std::string& value,
+            const rocksdb::IngestExternalFileOptions& options = {}) {
   rocksdb::SstFileWriter file(rocksdb::EnvOptions(), db->GetOptions());
   Check(file.Open("rows.sst"));
   Check(value.empty() ? file.Delete(key) : file.Put(key, value));
   Check(file.Finish());
-  Check(db->IngestExternalFile({"rows.sst"}, {}));
+  Check(db->IngestExternalFile({"rows.sst"}, options));
+}
+
+// Debian's build has assertions. One that fails from now on shows the defect.
+void ExpectAbort() {
+  std::signal(SIGABRT, [](int) {
+    std::cout << "DEFECT: " << defect_name << std::endl;
+    std::_Exit(1);
+  });
 }
 
 // Each of its steps runs once.
@@ -143,18 +155,58 @@ bool WalIsMeasuredLate(bool control) {
   return IsNeither(before, live.Rows(), Database("checkpoint").Rows());
 }
 
+// Exports the default family, and imports it into a new database.
+bool CopyDiffers(const Database& live) {
+  rocksdb::ExportImportFilesMetaData* files = nullptr;
+  Check(live.Checkpoint()->ExportColumnFamily(live.families.front(), PathOf("export"), &files));
+  Database other("other", live.options);
+  const rocksdb::Status status =
+      other.db->CreateColumnFamilyWithImport(other.options, "copy", {}, *files, &other.families.emplace_back());
+  const std::string expected = std::regex_replace(live.Rows(), std::regex("default:"), "copy:");
+  const std::string found = status.ok() ? other.Rows() : status.ToString();
+  std::cout << "expected: " << expected << "\nfound:    " << found << std::endl;
+  return found != expected;
+}
+
 // The control has no blob files.
 bool ExportLacksBlobs(bool control) {
   rocksdb::Options options;
   options.enable_blob_files = !control;
-  Database live("live", options);
+  const Database live("live", options);
   Check(live.db->Put({}, "key", "value"));
-  rocksdb::ExportImportFilesMetaData* files = nullptr;
-  Check(live.Checkpoint()->ExportColumnFamily(live.families.front(), PathOf("export"), &files));
-  Database other("other", options);
-  Check(other.db->CreateColumnFamilyWithImport(options, "copy", {}, *files, &other.families.emplace_back()));
-  std::cout << "expected: copy:key\nfound:    " << other.Rows() << std::endl;
-  return other.Rows() != "copy:key ";
+  return CopyDiffers(live);
+}
+
+// The control leaves the sequence number of the ingested file to the MANIFEST.
+bool ImportRefusesSeqno(bool control) {
+  const Database live("live");
+  Check(live.db->Put({}, "key", "old"));
+  rocksdb::IngestExternalFileOptions ingestion;
+  ingestion.write_global_seqno = !control;
+  Ingest(live.db, "key", "new", ingestion);
+  return CopyDiffers(live);
+}
+
+// The deletion lies in a file of its own, or beside another key. The control deletes the single key.
+bool ImportIgnoresRanges(bool control, bool is_alone) {
+  ExpectAbort();
+  const Database live("live");
+  Check(live.db->Put({}, "deleted", "1"));
+  Check(live.db->CompactRange({}, nullptr, nullptr));
+  Check(control ? live.db->Delete({}, "deleted") : live.db->DeleteRange({}, live.families.front(), "a", "e"));
+  if (!is_alone) Check(live.db->Put({}, "kept", "1"));
+  return CopyDiffers(live);
+}
+
+// Only a build with assertions aborts. The control also lowers the size of the arena's blocks.
+bool SmallBufferAborts(bool control) {
+  ExpectAbort();
+  const Database live("live");
+  Check(live.db->SetOptions({{"write_buffer_size", "65536"}}));
+  if (control) Check(live.db->SetOptions({{"arena_block_size", "8192"}}));
+  Check(live.db->Put({}, "key", "value"));
+  Check(live.db->Flush({}));
+  return false;
 }
 
 // The control has the default policy, WRITE_COMMITTED.
@@ -168,9 +220,9 @@ rocksdb::TransactionDB* OpenWritePrepared(bool control) {
   return db;
 }
 
-// Debian's build has assertions, one of which notices the wrong order.
+// An assertion notices the wrong order.
 bool CompactionDisordersKeys(bool control) {
-  std::signal(SIGABRT, [](int) { std::_Exit(1); });
+  ExpectAbort();
   rocksdb::TransactionDB* const db = OpenWritePrepared(control);
   const rocksdb::Snapshot* const first = db->GetSnapshot();
   Check(db->Put({}, "key", "old"));
@@ -210,6 +262,10 @@ int main(int count, char** arguments) {
       {"empty-wal-ingestion", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::IngestAndWrite); }},
       {"wal-measured-late", WalIsMeasuredLate},
       {"export-lacks-blobs", ExportLacksBlobs},
+      {"import-refuses-seqno", ImportRefusesSeqno},
+      {"import-ignores-ranges", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/false); }},
+      {"import-of-range-aborts", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/true); }},
+      {"small-buffer-aborts", SmallBufferAborts},
       {"ingestion-is-hidden", IngestionIsHidden},
       {"compaction-disorders-keys", CompactionDisordersKeys}};
   if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
@@ -220,6 +276,7 @@ int main(int count, char** arguments) {
     return 2;
   }
   std::cout << "RocksDB " << rocksdb::GetRocksVersionAsString() << std::endl;
+  defect_name = arguments[1];
   const bool shows = defects.at(arguments[1])(count == 3);
   if (shows) std::cout << "DEFECT: " << arguments[1] << std::endl;
   std::_Exit(shows ? 1 : 0);
