@@ -127,7 +127,7 @@ holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${re
 foreach(system etcd mariadb postgres)
   set(wrong ${recipes_test} wrong --system=${system})
   holdfast_command_test(recipes_wrong_${system} LABELS nightly ${system} backup-tools TIMEOUT 3600 COMMAND ${wrong})
-  holdfast_command_test(recipes_wrong_${system}_long LABELS nightly ${system} backup-tools TIMEOUT 14400 COMMAND ${wrong} --duration=10m)
+  holdfast_command_test(recipes_wrong_${system}_long LABELS nightly ${system} backup-tools TIMEOUT 14400 COMMAND ${wrong} --duration=20m)
 endforeach()
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb

@@ -3,7 +3,7 @@
 
 Usage: recipes_test.py HOLDFAST right|wrong [--programs=DIR] [--duration=TIME [--no-short-cuts]] [--only=PATTERN] [--system=NAME].
 A right recipe gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get the list of faults and then
-random plans instead. A right one may then meet only the defects that are known, and a wrong one has the choices of its written plan.
+random plans instead. Known defects of the tools then do not count, and a wrong recipe has the choices of its written plan.
 """
 import argparse
 import functools
@@ -71,11 +71,11 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             (copy / file).write_text(text)
         command = [holdfast, "run", *flags, f"--recipe={copy}"]
         if not mistake:
-            limit = [*search, "--out=out", "--known=all"] if search else ["--faults=none", "--plans=1", "--seed=1"]
+            limit = search or ["--faults=none", "--plans=1", "--seed=1"]
             expect_pass(run_once([*command, *limit], jobs=2 if search else 1), " held in [1-9]")
         elif search:
             choices = [f"--setting={name}={value}" for name, value in re.findall(r'name: "(\w+)" value: "(.*?)"', mistake.finding.plan)]
-            expect_finding(run_once([*command, *search, *choices, "--seed=1"], jobs=2), mistake.finding, is_search=True)
+            expect_finding(run_once([*command, *search, *choices, "--seed=1", "--keep-going=1"], jobs=2), mistake.finding, is_search=True)
         else:
             expect_finding(run_once([*command, "--disk=xfs"], mistake.finding.plan), mistake.finding, is_search=False)
 
@@ -95,7 +95,9 @@ def main() -> int:
     cases: list[tuple[str, str, Mistake | None]] = [(mistake.name, mistake.recipe, mistake) for mistake in MISTAKES]
     if options.kind == "right":
         cases = [(file.parent.name, file.parent.name, None) for file in sorted(HERE.glob("*/recipe.textproto"))]
-    search = [f"--duration={options.duration}", *["--no-short-cuts"] * options.no_short_cuts] if options.duration else []
+    search = []
+    if options.duration:
+        search = [f"--duration={options.duration}", "--out=out", "--known=all", *["--no-short-cuts"] * options.no_short_cuts]
     tests = {name: functools.partial(check, recipe, mistake, options.holdfast, programs, search)
              for name, recipe, mistake in cases
              if re.search(options.only, name) and options.system in ("", *option_of(recipe, "system"))}
