@@ -311,16 +311,18 @@ absl::Status LiveSystem::StartRestored() {
 absl::Status LiveSystem::WaitUntilReady() {
   const auto give_up = LiveClock::now() + std::chrono::milliseconds(options_.patience_ms);
   for (uint32_t n = 1; n <= nodes_->size(); ++n) {
-    while (!nodes_->IsReady(n)) {
+    const auto log_end = [this, n] {
       const std::string log = nodes_->LastLogLine(n);
-      const std::string log_end = log.empty() ? "" : absl::StrCat("; the last line of its log: ", log);
+      return log.empty() ? "" : absl::StrCat("; the last line of its log: ", log);
+    };
+    while (!nodes_->IsReady(n)) {
       if (const auto end = nodes_->TakeUnexpectedEnd(n)) {
-        return absl::UnavailableError(absl::StrCat("the server of node ", n, " ", end->Text(), log_end));
+        return absl::UnavailableError(absl::StrCat("the server of node ", n, " ", end->Text(), log_end()));
       }
       if (!nodes_->IsUp(n)) break;
       if (LiveClock::now() > give_up) {
         return absl::UnavailableError(absl::StrCat("the server of node ", n, " is not ready after ",
-                                                   options_.patience_ms / 1'000, " s", log_end));
+                                                   options_.patience_ms / 1'000, " s", log_end()));
       }
       constexpr int64_t kPauseMs = 5;
       channel_->Run(kPauseMs);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
@@ -350,7 +351,10 @@ std::optional<process::NodeProcess::End> SystemNodes::TakeUnexpectedEnd(uint32_t
 }
 
 std::string SystemNodes::LastLogLine(uint32_t n) const {
-  std::ifstream file(nodes_[n - 1].log_file);
+  // A log has all lives of its server, which can be thousands.
+  constexpr std::streamoff kEndBytes = 1 << 16;
+  std::ifstream file(nodes_[n - 1].log_file, std::ios::ate);
+  file.seekg(std::max<std::streamoff>(0, std::streamoff(file.tellg()) - kEndBytes));
   std::string last;
   for (std::string line; std::getline(file, line);) {
     if (!absl::StripAsciiWhitespace(line).empty()) last = line;

@@ -3,6 +3,7 @@
 #include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -35,6 +36,10 @@ constexpr uint8_t kSyncCalls = 2;
 // The listener is passed on with sendmsg(), which must not wait for it. That call has this sixth argument, which it
 // does not use.
 constexpr uint32_t kUnwatchedMark = 0x686f6c64;
+// Since Linux 6.6 a caller and its listener can take turns on one processor. Older headers lack these names:
+// SECCOMP_IOCTL_NOTIF_SET_FLAGS and SECCOMP_USER_NOTIF_FD_SYNC_WAKE_UP.
+constexpr unsigned long kSetListenerFlags = SECCOMP_IOW(4, __u64);
+constexpr unsigned long kWakesOnSameProcessor = 1;
 
 // A message of one byte that carries an open file.
 struct FileMessage {
@@ -90,6 +95,7 @@ int InstallFilter(uint8_t count) {
 void ExposeCalls(ExposedCalls calls, int socket) {
   const int listener = InstallFilter(calls == ExposedCalls::kSyncs ? kSyncCalls : kWatchedCalls.size());
   if (listener < 0) return;
+  ioctl(listener, kSetListenerFlags, kWakesOnSameProcessor);
   FileMessage message;
   cmsghdr* const rights = CMSG_FIRSTHDR(&message.header);
   rights->cmsg_len = CMSG_LEN(sizeof listener);

@@ -258,7 +258,11 @@ void EtcdDriver::DescribeNode(const Node& node, Answer* answer) {
   Places places;
   for (const Place& place : node.cluster()) places[place.n()] = place;
   if (!places.contains(node.n())) return Refuse("the cluster does not have this node", answer);
-  const std::map<std::string, std::string> tuning(node.tuning().begin(), node.tuning().end());
+  std::map<std::string, std::string> tuning(node.tuning().begin(), node.tuning().end());
+  // A test of backups starts its server hundreds of times, and even a single member waits for an election each time.
+  if (node.has_user_backup() && places.size() == 1 && !tuning.contains("heartbeat-interval")) {
+    tuning.insert({{"heartbeat-interval", "10"}, {"election-timeout", "50"}});
+  }
   answer->set_outcome(Answer::ok);
   NodeCommand* command = answer->mutable_node();
   command->set_user("etcd");

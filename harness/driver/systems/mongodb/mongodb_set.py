@@ -55,6 +55,12 @@ def reason(error: PyMongoError) -> str:
     return str(error).partition(", full error")[0]
 
 
+def _close(client: Any) -> None:
+    """A client says goodbye to its servers. If they are gone, it looks for them for half a second, whatever its time limit."""
+    with pymongo.timeout(0.05):
+        client.close()
+
+
 class ReplicaSet:
     def __init__(self) -> None:
         self.places: dict[int, pb.Place] = {}
@@ -71,8 +77,7 @@ class ReplicaSet:
     def move_to(self, places: list[pb.Place]) -> None:
         """Forgets the servers that have run so far."""
         for client in [*self._members.values(), *self._clients.values()]:
-            with pymongo.timeout(0.05):  # It says goodbye to servers that may be gone.
-                client.close()
+            threading.Thread(target=_close, args=(client,), daemon=True).start()
         self.places = {place.n: place for place in places}
         self._clients, self._members, self.seen = {}, {}, None
 
