@@ -138,6 +138,10 @@ std::vector<CauseMark> MarksOf(const Finding& finding) {
     SetResembled(ResembledNames(finding), mark);
     if (mark->has_released()) SetResembled(ReleasedResembledNames(finding), mark->mutable_released());
   }
+  // The same fault can spoil a backup by a known defect with one of a recipe's choices, and by a mistake with another.
+  if (std::ranges::any_of(finding.minimal.plan().steps(), &plan::Step::has_drill)) {
+    marks.front().set_resembles(absl::StrJoin(ResembledNames(finding), " "));
+  }
   // In a plan that could still become smaller, the first sign may be that of another defect.
   if (!finding.first_sign || !finding.is_minimal) return marks;
   run::Result sign = *finding.first_sign;
@@ -173,6 +177,7 @@ CauseMark MarkOf(const run::Result& result) {
 
 bool SameReport(const CauseMark& first, const CauseMark& second) {
   const auto [a, b] = Comparable(first, second);
+  if (a.has_resembles() && b.has_resembles() && a.resembles() != b.resembles()) return false;
   if (a.symptom() != b.symptom() || !Overlap(SetOf(a.differences()), SetOf(b.differences()))) return false;
   // Release 27d2a8d had no codes, and knew such reports only by their symptom.
   if (!a.symptom().empty()) return a.code() == b.code();

@@ -63,6 +63,24 @@ TEST(FindingTextTest, AKnownDefectDoesNotHideAnotherFindingOfAWorkload) {
   EXPECT_FALSE(SameCause(mark_of("ObjectIsBusy"), mark_of("something new")));
 }
 
+TEST(FindingTextTest, AKnownDefectDoesNotHideTheSameFindingWithAnotherChoiceOfARecipe) {
+  const auto mark_of = [](const std::string& format) {
+    Finding finding = FindingIn(
+        "postgres", {"backup.spoilt", {{"name", "b"}, {"message", "m"}, {"kind", "POWER"}, {"programs", "pg_dump"}}});
+    plan::Plan* const plan = finding.minimal.mutable_plan();
+    plan->add_steps()->mutable_drill();
+    plan->add_settings()->set_name("FORMAT");
+    plan->mutable_settings(0)->set_value(format);
+    return MarksOf(finding).front();
+  };
+  EXPECT_TRUE(SameCause(mark_of("tar"), mark_of("custom")));
+  EXPECT_FALSE(SameCause(mark_of("plain"), mark_of("custom")));
+  CauseMark stored_by_a_release = mark_of("plain");
+  stored_by_a_release.clear_resembles();
+  EXPECT_TRUE(SameCause(mark_of("plain"), stored_by_a_release));
+  EXPECT_EQ(IdOf(mark_of("plain")), IdOf(stored_by_a_release));
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});
