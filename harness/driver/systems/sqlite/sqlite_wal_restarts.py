@@ -57,5 +57,7 @@ class WalRestarts:
             files = sorted(file for file in self._files.values() if file[0] >= self._began_ms)
             for (begin, old_salt), (end, salt) in zip(files, files[1:]):
                 if salt != old_salt:
-                    found |= {state for moment, state in self._states if begin <= moment <= end} or {OWN_CHECKPOINT}
+                    states = {state for moment, state in self._states if begin <= moment <= end}
+                    # The sync that follows each start drops the lock, which says nothing about the time before.
+                    found |= states - {UNLOCKED} or states or {OWN_CHECKPOINT}
         return f"the WAL began again while Litestream {' or '.join(sorted(found))}" if found else "the WAL never began again"

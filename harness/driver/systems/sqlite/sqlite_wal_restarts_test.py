@@ -37,6 +37,13 @@ class Restarts(unittest.TestCase):
         self.replicate(15, salt=2)
         self.assertEqual(self.restarts.text(), "the WAL began again while Litestream lacked its read lock")
 
+    def test_the_lock_does_not_count_after_a_downtime(self) -> None:
+        self.replicate(11, salt=1)
+        self.note(12, DOWN)
+        self.note(13, UNLOCKED)
+        self.replicate(14, salt=2)
+        self.assertEqual(self.restarts.text(), "the WAL began again while Litestream was down")
+
     def test_files_that_have_expired_still_count(self) -> None:
         first = self.replicate(11, salt=1)
         self.restarts.read_new_files()
