@@ -121,6 +121,8 @@ holdfast_command_test(backups_stalls_long LABELS nightly sqlite postgres TIMEOUT
 set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
 holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
 holdfast_command_test(recipes_files LABELS scenario server sqlite COMMAND ${here}/recipes/commands_test.py ${holdfast} Sqlite)
+holdfast_command_test(recipes_litestream LABELS scenario server litestream
+  COMMAND env LITESTREAM_PREFIX=${systems}/litestream ${here}/recipes/commands_test.py ${holdfast} Litestream)
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
 holdfast_command_test(recipes_postgres LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")

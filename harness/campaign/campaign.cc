@@ -420,8 +420,19 @@ bool RunningCampaign::GoOn() {
   }
   uint64_t failures = 0;
   for (const Tally::Profile& profile : state_.tally().profiles()) failures += profile.failed();
-  const auto causes = static_cast<uint64_t>(state_.causes_size() + state_.pending_size());
-  return !options_.ShouldStop() && broken_.ok() && causes < options_.causes_max && failures < options_.failures_max;
+  return !options_.ShouldStop() && failures < options_.failures_max && !HasEnoughCauses() && broken_.ok();
+}
+
+bool RunningCampaign::HasEnoughCauses() {
+  const auto is_at_limit = [this] {
+    return static_cast<uint64_t>(state_.causes_size() + state_.pending_size() - known_causes_) >= options_.causes_max;
+  };
+  if (!is_at_limit() || options_.known.empty()) return is_at_limit();
+  // A finding has its id only when it is settled.
+  SettlePending();
+  known_causes_ =
+      std::ranges::count_if(state_.causes(), [this](const StoredCause& cause) { return IsKnown(cause, Context()); });
+  return is_at_limit();
 }
 
 // --- Findings

@@ -83,6 +83,8 @@ class RunningCampaign {
   void KeepUnknown(const PendingFinding& unknown);
   // Does what is due in the course of new plans. Returns whether they go on.
   bool GoOn();
+  // Known causes do not count, since a campaign that ended at one would pass without having tested the rest.
+  bool HasEnoughCauses();
   void TellProgress(const std::string& what, uint64_t done, uint64_t total) const;
 
   // Keeps a failing run, and finds out what caused it, now or later.
@@ -117,6 +119,7 @@ class RunningCampaign {
   StoredCampaign state_;
   std::set<uint64_t> judged_above_;  // as in the state
   uint64_t broken_runs_ = 0;
+  int64_t known_causes_ = 0;   // as HasEnoughCauses has last counted them
   int64_t runs_to_spare_ = 0;  // New plans add to these, and investigations use them up.
   Clock::time_point begun_;
   uint64_t spent_before_ms_ = 0;               // by the campaign, before it was resumed

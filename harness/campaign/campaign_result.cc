@@ -50,7 +50,7 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   } else if (is_of_user && passed == 0) {
     reasons.push_back("no plan passed");
   }
-  if (state.list().lacks_entries() && campaign.causes().empty()) reasons.emplace_back(kLacksEntries);
+  if (state.list().lacks_entries()) reasons.emplace_back(kLacksEntries);
   if (state.missed_size() > 0) {
     const std::vector<std::string> names(state.missed().begin(), state.missed().end());
     const size_t shown = std::min(names.size(), kNamesShownMax);
@@ -126,7 +126,11 @@ Campaign ResultOf(const StoredCampaign& state, const CauseContext& context) {
         is_of_user ? "no backup was made, which is no finding: " : "the system could not do what plans asked: ", what,
         " (", times, " times)"));
   }
-  if (state.list().lacks_entries() && !campaign.causes().empty()) campaign.add_notes(kLacksEntries);
+  const bool has_findings = CausesIn(campaign, Cause::NEW) + CausesIn(campaign, Cause::STILL_THERE) > 0;
+  if (state.list().lacks_entries() && has_findings) campaign.add_notes(kLacksEntries);
+  if (state.list().choice_sets() > 1) {
+    campaign.add_notes("the list has every place only for the first value of each choice; --setting chooses another");
+  }
   if (tally.has_list() && !state.settings().shard().empty()) {
     campaign.add_notes(absl::StrCat("this was only the part ", state.settings().shard(), " of the list of faults"));
   }

@@ -36,7 +36,7 @@ struct Options {
   int64_t show_ms_max = 300'000;     // for the search for a script that shows the defect without Holdfast
   // Whether two failing results show the same defect.
   std::function<bool(const run::Result&, const run::Result&)> same_failure = SameFailure;
-  // A campaign ends after so many failing plans, or so many causes.
+  // A campaign ends after so many failing plans, or so many causes that are not known.
   uint64_t failures_max = UINT64_MAX;
   uint64_t causes_max = UINT64_MAX;
   // Findings are investigated after the last new plan, and share this time of their own. Otherwise they take a part of

@@ -145,8 +145,8 @@ void AddRunCommand(CLI::App& app, int* exit_code) {
   command
       ->add_option(
           "--keep-going", flags->keep_going,
-          "Stop after this many failing plans, or causes with --out [1; with --system or --out, findings do not "
-          "end the campaign]")
+          "Stop after this many failing plans, or with --out causes that are not known [1; with --system or --out, "
+          "findings do not end the campaign]")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000'000}));
   command->add_option("--coverage", flags->coverage_file, "Write what was covered to this file, as JSON")
       ->type_name("FILE");

@@ -84,6 +84,8 @@ bool StrikesAtCall(const Drill& drill) {
   return fault != Drill::NO_FAULT && fault != Drill::CRASH && fault != Drill::CUT && fault != Drill::POWER_AFTER;
 }
 
+bool BeginsWithCheckpoint(const Step& step) { return step.drill().changes() > 0 && step.salt() % 2 == 1; }
+
 bool StandsStill(Drill::Fault fault) {
   return fault == Drill::PAUSE || fault == Drill::TWICE || fault == Drill::EXPIRY || fault == Drill::CHANGES;
 }

@@ -3,6 +3,7 @@
 
 Usage: commands_test.py HOLDFAST [TEST...]
 """
+import json
 import os
 import subprocess
 import sys
@@ -130,6 +131,25 @@ class Sqlite(InFolder):
         self.replace(self.recipe / "recipe.textproto", "allows_ddl: true\n", "")
         self.holdfast(*ddl)
 
+    def test_a_known_defect_does_not_end_the_search_for_a_mistake(self) -> None:
+        need_abilities(HOLDFAST, DISK)
+        # The list fills the disk, which sqlite3 overlooks, before it comes to the faults of a restore.
+        self.replace(self.copy("sqlite-dump", "dump") / "restore", "set -euo pipefail", "trap 'exit 0' EXIT")
+        output = self.holdfast("run", "--recipe=dump", "--setting=COMPRESS=none", "--jobs=1", "--no-minimize", "--repeat=0", "--out=out",
+                               "--known=all", "--keep-going=1", status=1)
+        self.assertIn("restore.hides-failure", output)
+        self.assertIn("sqlite-dump-full-disk", output)
+
+    def test_a_known_cause_that_cuts_the_list_short_is_no_pass(self) -> None:
+        # The run that counts the places of restores and expiries has a fifth backup.
+        self.replace(self.recipe / "backup", 'echo "$name"', '((HOLDFAST_NUMBER == 5)) || echo "$name"')
+        run = ["run", "--recipe=mine", "--setting=RESTORE=cp", "--faults=none", "--jobs=1", "--no-minimize", "--repeat=0"]
+        self.holdfast(*run, "--out=first", status=1)
+        causes = json.loads((self.folder / "first/campaign.json").read_text())["causes"]
+        (self.folder / "known").write_text("".join(
+            f'known {{ cause: "{cause["id"]}" reason: "r" link: "https://example.org/1" expires: "2999-01-01" }}\n' for cause in causes))
+        self.assertIn("the list of faults lacks entries", self.holdfast(*run, "--out=second", "--known=known", status=3))
+
     def test_a_fault_that_has_no_place_does_not_pass(self) -> None:
         self.assertIn(" 0 struck", self.holdfast("enumerate", "--recipe=mine", "--setting=RESTORE=cp", "--fault=CUT", status=3))
 
@@ -154,6 +174,18 @@ class Sqlite(InFolder):
         for line in ("#!/no/such/shell", "#!/usr/bin/env no-such-shell", "#!/usr/bin/env -S no-such-shell -u"):
             (self.recipe / "restore").write_text(line + "\n")
             self.assertRegex(self.holdfast("run", "--recipe=mine", status=2), "mine/restore:1: its interpreter .*shell")
+
+
+class Litestream(InFolder):
+    def test_the_list_has_a_checkpoint_between_two_backups_and_names_the_loss(self) -> None:
+        programs = Path(os.environ.get("LITESTREAM_PREFIX", "/usr"))
+        if not (programs / "bin/litestream").exists():
+            self.skipTest("litestream is not installed")
+        need_abilities(HOLDFAST, SANDBOX)
+        output = self.holdfast("run", f"--recipe={HERE / 'litestream'}", f"--programs={programs}", "--setting=SNAPSHOT=first",
+                               "--faults=none", "--jobs=1", "--no-minimize", "--repeat=0", status=1)
+        self.assertIn("the list of faults, step 2: BACKUP; BACKUP,", output)
+        self.assertIn("resembles the known defect litestream-lost-while-stopped", output)
 
 
 class Etcd(InFolder):

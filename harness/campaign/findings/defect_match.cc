@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/plan/drill_calls.h"
 #include "re2/re2.h"
 
 namespace holdfast::campaign {
@@ -67,7 +68,10 @@ std::string NameInClauses(const plan::Step& step) {
   if (step.has_drill()) {
     const plan::Drill& drill = step.drill();
     const plan::Drill::Fault fault = drill.fault() != plan::Drill::NO_FAULT ? drill.fault() : drill.restore_fault();
-    return plan::Drill::Action_Name(drill.action()) + " " + plan::Drill::Fault_Name(fault);
+    const bool has_checkpoint =
+        drill.action() == plan::Drill::BACKUP && (!drill.is_calm() || plan::BeginsWithCheckpoint(step));
+    return plan::Drill::Action_Name(drill.action()) + " " + plan::Drill::Fault_Name(fault) +
+           (has_checkpoint ? " checkpoint" : "");
   }
   const bool loses_power = step.fault().crash().kind() == fault::Crash::POWER_LOSS ||
                            step.fault().crash_all().kind() == fault::Crash::POWER_LOSS;

@@ -10,7 +10,8 @@
 //   "first_difference": {...}  the first one has them
 //   "settings": {NAME: WHOLE}  the plan has these settings
 //   "steps": [WHOLE...]        the plan has these steps in this order: "procedure NAME", "power-loss", "restore",
-//                              or the action and the fault of a drill, as in "EXPIRE KILL"
+//                              or the action and the fault of a drill, as in "EXPIRE KILL". A backup that asks for a
+//                              checkpoint has that word too, as in "BACKUP NO_FAULT checkpoint"
 //   "commands": [NAME...]      the plan's workloads can send each of these native commands
 //
 // A mistake in a user's commands looks like many defects, and is far more likely. So findings about those have a list

@@ -81,6 +81,17 @@ TEST(FindingTextTest, AKnownDefectDoesNotHideTheSameFindingWithAnotherChoiceOfAR
   EXPECT_EQ(IdOf(mark_of("plain")), IdOf(stored_by_a_release));
 }
 
+TEST(FindingTextTest, ADefectThatNeedsACheckpointIsNotNamedWithoutOne) {
+  Finding finding =
+      FindingIn("sqlite", {"restore.unreadable", {{"message", "the database is damaged"}, {"programs", "litestream"}}});
+  plan::Plan* const plan = finding.minimal.mutable_plan();
+  for (int i = 0; i < 2; ++i) plan->add_steps()->mutable_drill()->set_is_calm(true);
+  plan->mutable_steps(1)->mutable_drill()->set_changes(1);
+  EXPECT_TRUE(ResembledNames(finding).empty());
+  plan->mutable_steps(1)->set_salt(1);
+  EXPECT_THAT(ResembledNames(finding), ::testing::ElementsAre("litestream-lost-while-stopped"));
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});

@@ -29,6 +29,7 @@ class KnownCauses {
   // unknown.
   static absl::StatusOr<KnownCauses> OfShippedDefects(const std::string& names);
 
+  bool empty() const { return list_.known().empty(); }
   // Returns the entry that names one of the ids, or null.
   const KnownCause* Find(const std::set<std::string>& ids) const;
   // Takes the shipped defects that a finding resembles. Returns the entry that expires first, or null unless each has

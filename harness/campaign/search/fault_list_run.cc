@@ -160,7 +160,12 @@ class ChoiceSetRun {
     plan::ListEntry* const entry = progress_.mutable_entries(index);
     plan::Drill* const drill = entry->mutable_steps(0)->mutable_drill();
     const uint32_t tries = ++tries_[index];
-    if (!drill->has_call() || tries == kTriesMax) return false;
+    if (tries == kTriesMax) return false;
+    if (drill->restore_fault() == plan::Drill::SERVER_DISK_FULL && drill->at_permille() > 500) {
+      drill->set_at_permille(drill->at_permille() - 50 * tries);
+      return true;
+    }
+    if (!drill->has_call()) return false;
     const uint64_t count =
         std::min(plan::CountOf(drill->call(), CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
     const uint64_t margin = tries == 1 ? 0 : 1 + count * (tries - 2) / 10;

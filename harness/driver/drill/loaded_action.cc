@@ -123,6 +123,7 @@ LoadedAction::LoadedAction(const Parts& parts, uint32_t backup, const plan::Step
 }
 
 absl::Status LoadedAction::Run(DrillSite::Period* period) {
+  if (plan::BeginsWithCheckpoint(step_)) LetTimePass();
   for (int i = 0; i < kTransactionsBefore; ++i) {
     if (writer_.Commit(kUnhinderedCommitMax)) continue;
     return absl::UnavailableError("the sample database takes no transaction: " + writer_.last_refusal());

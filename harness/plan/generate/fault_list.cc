@@ -124,6 +124,16 @@ Step LoadedBackup(uint32_t pace, Drill::Listing listing, uint32_t changes = 0) {
   return step;
 }
 
+// The server runs all through them. What a tool has noted about its log in the first backup is out of date in the
+// second.
+std::vector<Step> BackupsAroundCheckpoint() {
+  std::vector<Step> steps(2, CalmStep(Drill::BACKUP));
+  steps[0].mutable_drill()->set_changes(kNativeCommands);
+  steps[1].mutable_drill()->set_changes(1);
+  steps[1].set_salt(1);
+  return steps;
+}
+
 ListEntry EntryOf(uint32_t shared_steps, uint32_t rank, const std::vector<Step>& steps) {
   ListEntry entry;
   entry.set_shared_steps(shared_steps);
@@ -222,11 +232,12 @@ ListEntry FaultList::Counting(uint32_t first, uint32_t end) const {
 bool FaultList::CountsLast(const ListEntry& counting) const { return counting.shared_steps() > 0; }
 
 std::vector<ListEntry> FaultList::FirstEntries() const {
-  return {Counting(0, first_part_), EntryOf(0, 0, {LoadedBackup(1, Drill::ASCENDING)}),
-          EntryOf(1, 1, {LoadedBackup(4, Drill::DESCENDING, kNativeCommands)}),
-          EntryOf(1, 3,
-                  {LoadedBackup(64, Drill::AS_STORED, kNativeCommands),
-                   LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
+  return {
+      Counting(0, first_part_), EntryOf(0, 0, {LoadedBackup(1, Drill::ASCENDING)}),
+      EntryOf(1, 1, {LoadedBackup(4, Drill::DESCENDING, kNativeCommands)}), EntryOf(1, 2, BackupsAroundCheckpoint()),
+      EntryOf(
+          1, 3,
+          {LoadedBackup(64, Drill::AS_STORED, kNativeCommands), LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
 }
 
 std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
@@ -245,7 +256,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     const bool is_first_set = set_ == ChoiceSet::kFirst;
     const bool needs_each_fault =
         met.emplace(drill.action(), drill.target()).second && (is_first_set || !is_counted_before);
-    const bool needs_each_rule = needs_each_fault && is_first_set && !is_counted_before;
+    const bool needs_each_rule = needs_each_fault && !is_counted_before;
     std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;

@@ -7,8 +7,8 @@
 // Other entries bring about situations that have no place, such as a failover.
 //
 // A place that another step had gets no further entries, but each action still meets each fault at each operation once.
-// A further set of choices mostly runs the same code on files of other names. So it meets each fault once in each
-// action, and at each program that is new to that fault. Its new places get only the errors that are often overlooked.
+// A further set of choices mostly runs the same code on files of other names. So it meets each fault at each operation
+// once in each action, and at each new program. Its other new places get only the errors that are often overlooked.
 //
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 

@@ -116,13 +116,14 @@ TEST(FaultListTest, ItDoesNotDependOnTheOrderOrTheNumberOfOperations) {
   }
 }
 
-TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultOnce) {
+TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultAtEachOperationOnce) {
   constexpr BackupProcedure kRecipe = {.is_durable = true, .is_recipe = true, .expires = true, .has_timelines = true};
   std::set<std::string> places;
   const std::vector<std::string> first = WholeList(kRecipe, CallsOfDump(), &places);
   const std::vector<std::string> further = WholeList(kRecipe, CallsOfDump(), &places);
-  for (const char* fault : {"KILL", "LAST_WRITE", "FULL_DISK", "CUT", "IO_ERROR at gzip any-write",
-                            "IO_ERROR at gzip close", "CRASH", "POWER after", "PAUSE", "CHANGES", "TWICE", "EXPIRY"}) {
+  for (const char* fault : {"KILL at dump request", "KILL after mv rename", "IO_ERROR at mv rename", "LAST_WRITE",
+                            "FULL_DISK", "CUT", "IO_ERROR at gzip any-write", "IO_ERROR at gzip close", "CRASH",
+                            "POWER after", "PAUSE at dump", "CHANGES", "TWICE", "EXPIRY"}) {
     EXPECT_THAT(further, Contains(HasSubstr(absl::StrCat(": BACKUP ", fault))).Times(1));
   }
   for (const char* other : {"BACKUP POWER_AFTER", "EXPIRE KILL", "EXPIRE POWER_AFTER", "RESTORE NAME CUT",
@@ -142,7 +143,7 @@ TEST(FaultListTest, AFurtherSetOfChoicesGetsOverlookedErrorsAtNewFilesAndAllFaul
   for (const char* place : {"gzip close toc", "tee create one", "tee create two"}) {
     EXPECT_THAT(further, Contains(HasSubstr(place)));
   }
-  EXPECT_THAT(further, Not(Contains(HasSubstr("gzip create"))));
+  EXPECT_THAT(further, Not(Contains(HasSubstr("gzip create toc"))));
 }
 
 TEST(FaultListTest, AFaultThatStrikesOnceAimsAtTheData) {
