@@ -64,11 +64,10 @@ def binlog_ignores_full_disk(control: bool) -> Outcome:
     return "the copy fails", f"the copy and its replay succeed, and the table of 200 rows has {server.sql(COUNT)}"
 
 
-def backup_ignores_last_write(control: bool) -> Outcome:
-    """The write of the last page of Aria's log fails, which the main thread makes. In the control the earlier ones fail too."""
+def backup_with_failed_write(file: str, in_all_threads: bool) -> Outcome:
     server = with_rows()
-    if fails_under("write", "error=EIO", "backup/aria_log.00000001", "mariadb-backup", *server.login, "--backup", "--target-dir=backup",
-                   in_all_threads=control):
+    if fails_under("write", "error=EIO", f"backup/{file}", "mariadb-backup", *server.login, "--backup", "--target-dir=backup",
+                   in_all_threads=in_all_threads):
         return "the backup fails", "the backup fails"
     try:
         restore("backup")
@@ -77,8 +76,19 @@ def backup_ignores_last_write(control: bool) -> Outcome:
     return "the backup restores", "the backup restores"
 
 
+def backup_ignores_last_write(control: bool) -> Outcome:
+    """The write of the last page of Aria's log fails, which the main thread makes. In the control the earlier ones fail too."""
+    return backup_with_failed_write("aria_log.00000001", in_all_threads=control)
+
+
+def backup_ignores_statistics(control: bool) -> Outcome:
+    """The write of a table of statistics fails. In the control it is another Aria table."""
+    return backup_with_failed_write("mysql/global_priv.MAD" if control else "mysql/index_stats.MAD", in_all_threads=True)
+
+
 DEFECTS = {
     "mariadb-backup-last-write": backup_ignores_last_write,
+    "mariadb-backup-statistics": backup_ignores_statistics,
     "mydumper-last-write": mydumper_last_write,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
 }
