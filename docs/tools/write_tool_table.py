@@ -1,161 +1,187 @@
 #!/usr/bin/env python3
-"""Writes docs/tools.md: what each shipped recipe has withstood.
+"""Writes the table of docs/tools.md, which has a row for each shipped recipe.
 
-Usage: write_tool_table.py --holdfast=PROGRAM [--section=TITLE] [--duration=TIME] [--programs=DIR]... FOLDER
-       write_tool_table.py FOLDER
+Usage: write_tool_table.py --holdfast=PROGRAM --lists=FOLDER [--duration=TIME] [--jobs=N] [--programs=DIR]... [RECIPE...]
+       write_tool_table.py --holdfast=PROGRAM --bare [--programs=DIR]... [RECIPE...]
+       write_tool_table.py [--lists=FOLDER] [--check]
 
-FOLDER has a campaign in each of its folders. With --holdfast, a campaign of each recipe is run into it first, with the first
-folder of --programs that has one of the programs that the recipe needs. Campaigns of the same versions share a column.
-A section of the page keeps its text if FOLDER has no campaign of its recipes, and --section runs only those of one section.
-A finding or a failed situation that tool_findings.py does not explain ends the script with status 1, and nothing is written.
+--lists works through the list of faults of each recipe in FOLDER/RECIPE, and goes on with one that is not finished. Without --holdfast it
+reads the campaigns that are there. One that was inconclusive, or has a finding that is no known defect, ends the script with
+status 1. --bare finds out what each recipe has to add to its tool. A recipe gets the first folder of --programs that has its
+tool. Cells that were not measured stay as they are, and the defects come from the files defects.json. --check writes nothing, and has
+status 1 if the page is out of date.
 """
 import argparse
+import dataclasses
 import json
 import re
+import shlex
 import subprocess
 import sys
-from collections import Counter
-from dataclasses import dataclass, field
 from pathlib import Path
-
-from tool_findings import FINDINGS, SCRIPTED
+from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 RECIPES = ROOT / "scenarios/recipes"
-TABLES = {"PostgreSQL with an archive": ["pg_basebackup", "pgbackrest", "barman"],
-          "PostgreSQL without an archive": ["pg_dump", "restic", "volumes"],
-          "MariaDB and MySQL": ["mariadb-dump", "mydumper", "mariadb-backup", "mariadb-binlog", "mysqldump", "mysql-clone"],
-          "RocksDB": ["backup-engine", "ldb"],
-          "SQLite": ["sqlite-backup", "sqlite-vacuum", "sqlite-dump", "litestream"],
-          "Other databases": ["mongodump", "etcdctl", "valkey-files"]}
-# Of several campaigns, the last of these states counts.
-STATES = {"NOT_TESTED": "not tested", "NOT_PROMISED": "not promised", "HELD": "held", "FAILED": "failed"}
-HEAD = """# What the tools withstand
+sys.path.append(str(RECIPES))
+from bare_tools import needed_additions  # noqa: E402
 
-Each column is [a shipped recipe](../scenarios/recipes/README.md) under random plans with [faults](recipes.md#faults).
-
-- *Held* means that every restore after that situation was right. The number says how often the fault struck or the event happened. It is
-  small, so *held* is no proof, and a tool that was run longer had more chances to fail.
-- *Failed* links to the defect. It may need one of the recipe's choices, such as a format. *In a script* means that these
-  plans have missed it.
-- *Not tested* means that no such fault struck, or that no restore followed. A dash means that the recipe has no such thing.
-
-This command runs the campaigns, and writes the page. Without `--holdfast` it reads those that are in the folder. A section
-without any campaign there stays as it is, and `--section=TITLE` runs the campaigns of one section.
-
-    docs/tools/write_tool_table.py --holdfast=build/release/harness/cli/holdfast --duration=20m [--programs=DIR]... campaigns
-"""
-
-
-@dataclass
-class Column:
-    """The campaigns of one recipe with one version of its tool and its server."""
-
-    recipe: str
-    tool: str
-    server: str
-    seconds: float = 0
-    plans: int = 0
-    states: dict[str, str] = field(default_factory=dict)  # by situation
-    struck: Counter[str] = field(default_factory=Counter)
-    links: dict[str, set[str]] = field(default_factory=dict)
-    absent: set[str] = field(default_factory=set)
-
-    def cell(self, situation: str) -> str:
-        state = self.states[situation]
-        if state == "FAILED":
-            return ", ".join(f"[**failed**](defects/{link})" for link in sorted(self.links[situation]))
-        if link := SCRIPTED.get((self.recipe, self.tool, situation)):
-            return f"[**failed** in a script](defects/{link})"
-        if situation in self.absent:
-            return "-"
-        return STATES[state] + (f" ({self.struck[situation]})" if state == "HELD" and self.struck[situation] else "")
+HEAD = "| recipe | tool, server | entries done | restores | the recipe has to add | known defects |\n|---|---|---|---|---|---|\n"
+NOT_RUN = "not run"
+OF_ROCKSDB = "empty-wal.*|wal-measured-late"
+# The recipes in the order of the rows, each with a pattern for the names of those defects of its system that its tool has or meets.
+DEFECTS = {
+    "pg_dump": "pg_dump-.*|dump-.*|rewritten-table-is-empty",
+    "pg_basebackup": "prepared-transaction-is-lost|moved-database-is-lost|second-restore-fails|interrupted-move-.*|"
+                     "(inserted|deleted)-rows-.*|incremental-.*|summarizer-.*|history-goes-backwards",
+    "pgbackrest": "pgbackrest-.*",
+    "barman": "barman-.*",
+    "restic": "restic-.*",
+    "volumes": "",
+    "mariadb-dump": "dump-.*|alter-hides-foreign-key",
+    "mydumper": "mydumper-.*",
+    "mariadb-backup": "mariadb-backup-.*|(import|swap|rename|reused-name)-.*|archive-table-returns",
+    "mariadb-binlog": "mariadb-binlog-.*|replay-.*",
+    "mysqldump": "(mysql)?dump-.*",
+    "mysql-clone": "clone-.*",
+    "mongodump": "(?!.*-copy).*",
+    "sqlite-backup": "sqlite-backup-.*",
+    "sqlite-vacuum": "sqlite-vacuum-.*",
+    "sqlite-dump": "sqlite-dump-.*",
+    "litestream": "litestream-.*",
+    "backup-engine": OF_ROCKSDB,
+    "ldb": OF_ROCKSDB,
+    "etcdctl": "etcd-key-of-member-id",
+    "valkey-files": "valkey-(half-multi|default-user-off|pending-deleted-entry|idle-consumer|bitfield-overflow|expired-field-returns)",
+}
+# The reports of the other folders of scenarios/real have the folder's name.
+REPORTS = {"tools": "backup-tools", "mysql": "mariadb", "real": "README"}
 
 
-def run_campaigns(holdfast: str, duration: str, programs: list[Path], folder: Path, section: str | None) -> None:
-    for recipe in (recipe for title, recipes in TABLES.items() if section in (None, title) for recipe in recipes):
-        (needs,) = re.findall(r"^needs: (\[.*\])", (RECIPES / recipe / "recipe.textproto").read_text(), re.MULTILINE)
-        own = [path for path in programs if any((path / "bin" / name).exists() for name in json.loads(needs))]
-        done = subprocess.run([holdfast, "run", f"--recipe={RECIPES / recipe}", f"--duration={duration}", "--no-minimize",
-                               "--plans=1000000", "--repeat=0", f"--out={folder / recipe}",
-                               *(f"--programs={path}" for path in own[:1])], check=False)
-        if done.returncode not in (0, 1):
-            sys.exit(f"the campaign of {recipe} has ended with status {done.returncode}")
+@dataclasses.dataclass
+class Row:
+    versions: str = ""
+    entries: str = NOT_RUN
+    restores: str = ""
+    additions: str = NOT_RUN
+    met: frozenset[str] = frozenset()  # the defects that the campaign has met
 
 
-def version_in(notes: list[str], beginning: str, file: Path) -> str:
-    versions = re.findall(rf"^{beginning} .*?(\d+(?:\.\d+)+)", "\n".join(notes), re.MULTILINE)
-    if not versions:
-        sys.exit(f"{file}: no note begins with {beginning!r}")
-    return str(versions[0])
+def option_of(recipe: str, name: str) -> Any:
+    (text,) = re.findall(f"^{name}: (.*)", (RECIPES / recipe / "recipe.textproto").read_text(), re.MULTILINE)
+    return json.loads(text)
 
 
-def add_campaign(file: Path, columns: dict[tuple[str, str, str], Column]) -> None:
+def links_to_defects() -> dict[tuple[str, str], str]:
+    """Returns them by system and name. A heading may lack the first word of a name, and a defect without one gets its page."""
+    links = {}
+    for file in sorted(ROOT.glob("scenarios/real/**/defects.json")):
+        report = f"defects/{REPORTS.get(file.parent.name, file.parent.name)}.md"
+        headings = re.findall(r"^#+ (\S+)$", (ROOT / "docs" / report).read_text(), re.MULTILINE)
+        for defect in json.loads(file.read_text()):
+            names = (defect["name"], defect["name"].partition("-")[2], defect.get("same_cause_as"))
+            links[defect["system"], defect["name"]] = report + next((f"#{name}" for name in names if name in headings), "")
+    return links
+
+
+def rows_of(table: str) -> dict[str, Row]:
+    rows = {recipe: Row() for recipe in DEFECTS}
+    for line in table.splitlines():
+        recipe, versions, entries, restores, additions, defects = (cell.strip() for cell in line.strip("|").split("|"))
+        rows[recipe.strip("`")] = Row(versions, entries, restores, additions, frozenset(re.findall(r"\*\*(.*?)\*\*", defects)))
+    return rows
+
+
+def table_of(rows: dict[str, Row]) -> str:
+    links, table = links_to_defects(), ""
+    for recipe, pattern in DEFECTS.items():
+        row, own_system = rows[recipe], option_of(recipe, "system")
+        defects = [f"[**{name}**]({link})" if name in row.met else f"[{name}]({link})" for (system, name), link in links.items()
+                   if system == own_system and (name in row.met or re.fullmatch(pattern, name))]
+        table += f"| `{recipe}` | {row.versions} | {row.entries} | {row.restores} | {row.additions} | {', '.join(defects)} |\n"
+    return table
+
+
+def is_finished(campaign: dict[str, Any]) -> bool:
+    counts = campaign.get("backups", {}).get("list")
+    return bool(counts and counts["is_whole"] and counts["done"] == counts["entries"])
+
+
+def run_list(holdfast: str, recipe: str, out: Path, flags: list[str]) -> None:
+    file = out / "campaign.json"
+    if file.exists() and is_finished(json.loads(file.read_text())):
+        return
+    begin = ["--resume"] if file.exists() else [f"--recipe={RECIPES / recipe}", "--no-minimize", "--repeat=0", "--known=all"]
+    status = subprocess.run([holdfast, "run", *begin, f"--out={out}", *flags], check=False).returncode
+    if status != 0:
+        sys.exit(f"the campaign of {recipe} has ended with status {status}")
+
+
+def read_list(recipe: str, file: Path, row: Row) -> None:
     campaign = json.loads(file.read_text())
-    named = re.search(r"--recipe=\S*?([\w-]+)/?'?(?: |$)", campaign["command"])
-    if not named or not any(named[1] in recipes for recipes in TABLES.values()):
-        sys.exit(f"{file}: it is not the campaign of a shipped recipe")
-    key = (named[1], version_in(campaign["notes"], "the recipe's tool was", file),
-           version_in(campaign["notes"], "the system under test was", file))
-    column = columns.setdefault(key, Column(*key))
-    column.seconds += campaign["seconds"]
-    column.plans += campaign["plans"]
-    seen = []
+    command = campaign["command"]
+    if f"--recipe={RECIPES / recipe}" not in shlex.split(command) or re.search("--(setting|shard|faults|plans)=", command):
+        sys.exit(f"{file}: it is not a campaign on the whole list of {recipe}")
     for cause in campaign["causes"]:
-        text = "\n".join([cause["headline"], *cause["evidence"]])
-        known = [one for one in FINDINGS if one.recipe == column.recipe and re.search(one.pattern, text, re.DOTALL)]
-        if not known:
-            sys.exit(f"{file.parent / cause['folder']}: tool_findings.py does not explain this finding: {cause['headline']}")
-        seen.append(known[0])
-    for row in campaign["backups"]["situations"]:
-        name = row["name"]
-        column.states[name] = max(column.states.get(name, "NOT_TESTED"), row["state"], key=list(STATES).index)
-        column.struck[name] += row["struck"]
-        if re.search("the recipe has no|can't fork", row["text"]):
-            column.absent.add(name)
-        if row["state"] == "FAILED":
-            links = {one.link for one in seen if name in one.situations}
-            if not links:
-                sys.exit(f"{file}: tool_findings.py does not explain the failure of the situation {name!r}")
-            column.links.setdefault(name, set()).update(links)
+        if not cause["resembles"]:
+            sys.exit(f"{file.parent / cause['folder']}: this finding is no known defect: {cause['headline']}")
+    if campaign["verdict"] != "PASS":
+        sys.exit(f"{file}: its verdict is {campaign['verdict']}")
+    notes, counts = "\n".join(campaign["notes"]), campaign["backups"]["list"]
+    versions = [re.findall(rf"^the {subject} was .*?(\d+(?:\.\d+)+)", notes, re.MULTILINE)[0]
+                for subject in ("recipe's tool", "system under test")]
+    row.versions = ", ".join(dict.fromkeys(versions))
+    length = f"{counts['entries']}{'' if counts['is_whole'] else '+'}"
+    row.entries = f"all {counts['done']}" if is_finished(campaign) else f"{counts['done']} of {length}"
+    if counts["not_struck"]:
+        row.entries += f", {counts['not_struck']} not struck"
+    row.restores = next(f"{count['times']:,.0f}" for count in campaign["counts"] if count["name"] == "restores chaos")
+    row.met = frozenset(line.partition(":")[0] for cause in campaign["causes"] for line in cause["resembles"])
 
 
-def table(columns: list[Column]) -> str:
-    rows = [["", *(f"`{column.recipe}`" for column in columns)], ["---"] * (len(columns) + 1),
-            ["version of the tool", *(column.tool for column in columns)],
-            ["version of the server", *(column.server for column in columns)],
-            ["minutes, plans", *(f"{column.seconds / 60:.0f}, {column.plans}" for column in columns)]]
-    for situation in columns[0].states:
-        if any(situation not in column.absent for column in columns):
-            rows.append([situation, *(column.cell(situation) for column in columns)])
-    return "".join("| " + " | ".join(row) + " |\n" for row in rows)
+def measure(recipe: str, options: argparse.Namespace, row: Row) -> None:
+    tool = option_of(recipe, "needs")[0]
+    programs = [f"--programs={path.resolve()}" for path in options.programs if (path / "bin" / tool).exists()][:1]
+    if options.bare:
+        row.additions = ", ".join(needed_additions(options.holdfast, recipe, programs)) or "nothing seen"
+    if options.lists and options.holdfast:
+        limits = [f"--{name}={value}" for name in ("duration", "jobs") if (value := getattr(options, name))]
+        run_list(options.holdfast, recipe, options.lists / recipe, [*programs, *limits])
+    if options.lists and (file := options.lists / recipe / "campaign.json").exists():
+        read_list(recipe, file, row)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("folder", type=Path)
-    parser.add_argument("--holdfast")
-    parser.add_argument("--section", choices=TABLES)
-    parser.add_argument("--duration", default="20m")
+    parser.add_argument("recipes", metavar="RECIPE", nargs="*")
+    parser.add_argument("--holdfast", type=lambda path: str(Path(path).resolve()))
+    parser.add_argument("--lists", metavar="FOLDER", type=Path)
+    parser.add_argument("--bare", action="store_true")
+    parser.add_argument("--duration")
+    parser.add_argument("--jobs")
     parser.add_argument("--programs", metavar="DIR", action="append", default=[], type=Path)
     parser.add_argument("--page", default=ROOT / "docs/tools.md", type=Path)
+    parser.add_argument("--check", action="store_true")
     options = parser.parse_args()
-    if options.holdfast:
-        run_campaigns(options.holdfast, options.duration, options.programs, options.folder, options.section)
-    columns: dict[tuple[str, str, str], Column] = {}
-    for file in sorted(options.folder.glob("*/campaign.json")):
-        add_campaign(file, columns)
-    if not columns:
-        sys.exit(f"{options.folder}: none of its folders has a campaign")
-    page = HEAD
-    old = options.page.read_text() if options.page.exists() else ""
-    sections = dict(re.findall(r"^## (.*)\n\n((?:\|.*\n)+)", old, re.MULTILINE))
-    for title, recipes in TABLES.items():
-        if own := [columns[key] for recipe in recipes for key in sorted(columns) if key[0] == recipe]:
-            sections[title] = table(own)
-        if title in sections:
-            page += f"\n## {title}\n\n{sections[title]}"
-    options.page.write_text(page)
+    if unknown := {*options.recipes, *(file.parent.name for file in RECIPES.glob("*/recipe.textproto"))} - set(DEFECTS):
+        parser.error(f"the table has no row for {', '.join(sorted(unknown))}")
+    if options.bare and not options.holdfast:
+        parser.error("--bare needs --holdfast")
+    if options.lists and not options.holdfast and not any(options.lists.glob("*/campaign.json")):
+        parser.error(f"{options.lists}: none of its folders has a campaign")
+    # The page is written after each recipe, since all of them take hours.
+    for recipe in options.recipes or DEFECTS:
+        before, head, rest = options.page.read_text().partition(HEAD)
+        table, _, after = rest.partition("\n\n")
+        if not head:
+            parser.error(f"{options.page} has no table of tools")
+        rows = rows_of(table)
+        measure(recipe, options, rows[recipe])
+        page = f"{before}{HEAD}{table_of(rows)}\n{after}"
+        if not options.check:
+            options.page.write_text(page)
+        elif page != options.page.read_text():
+            sys.exit(f"{options.page} is out of date; write_tool_table.py writes it")
 
 
 if __name__ == "__main__":
