@@ -39,7 +39,7 @@ DEFECTS = {
     "restic": "restic-.*",
     "volumes": "",
     "mariadb-dump": "dump-.*|alter-hides-foreign-key",
-    "mydumper": "mydumper-.*",
+    "mydumper": "mydumper-.*|dump-rounds-float",
     "mariadb-backup": "mariadb-backup-.*|(import|swap|rename|reused-name)-.*|archive-table-returns",
     "mariadb-binlog": "mariadb-binlog-.*|replay-.*",
     "mysqldump": "(mysql)?dump-.*",
