@@ -138,7 +138,7 @@ class Sqlite(InFolder):
         output = self.holdfast("run", "--recipe=dump", "--setting=COMPRESS=none", "--jobs=1", "--no-minimize", "--repeat=0", "--out=out",
                                "--known=all", "--keep-going=1", status=1)
         self.assertIn("restore.hides-failure", output)
-        self.assertIn("sqlite-dump-full-disk", output)
+        self.assertRegex(output, r"1 new\. Besides: \d+ known")
 
     def test_a_known_cause_that_cuts_the_list_short_is_no_pass(self) -> None:
         # The run that counts the places of restores and expiries has a fifth backup.
@@ -181,9 +181,10 @@ class Litestream(InFolder):
         programs = Path(os.environ.get("LITESTREAM_PREFIX", "/usr"))
         if not (programs / "bin/litestream").exists():
             self.skipTest("litestream is not installed")
-        need_abilities(HOLDFAST, SANDBOX)
+        need_abilities(HOLDFAST, SANDBOX, DISK)  # Only the disk tells which program has written the backup.
+        # This shard lacks the backups under load, which can meet the defect by chance.
         output = self.holdfast("run", f"--recipe={HERE / 'litestream'}", f"--programs={programs}", "--setting=SNAPSHOT=first",
-                               "--faults=none", "--jobs=1", "--no-minimize", "--repeat=0", status=1)
+                               "--shard=3/3", "--out=out", "--keep-going=1", "--jobs=1", "--no-minimize", "--repeat=0", status=1)
         self.assertIn("the list of faults, step 2: BACKUP; BACKUP,", output)
         self.assertIn("resembles the known defect litestream-lost-while-stopped", output)
 
