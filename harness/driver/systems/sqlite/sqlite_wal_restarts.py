@@ -33,7 +33,7 @@ class WalRestarts:
         self._folder = Path(replica, "ltx/0")
         self._began_ms = int(time.time() * 1000)  # Older files are those of the database before a restore.
         self._lock = threading.Lock()
-        self._files: dict[str, tuple[int, int]] = {}
+        self._files: dict[str, tuple[int, ...]] = {}  # by name, the fields of HEADER
         self._states: list[tuple[int, str]] = []
 
     def note(self, state: str) -> None:
