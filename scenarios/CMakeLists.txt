@@ -102,9 +102,11 @@ holdfast_command_test(ordinary_user LABELS scenario server COMMAND ${here}/ordin
 holdfast_command_test(ordinary_user_etcd LABELS scenario server etcd COMMAND ${here}/ordinary_user_test.py ${holdfast} Etcd)
 
 # Right and wrong backup commands on real databases, and the sandbox in which they run.
+# The random plans of these right pairs take minutes on a slow machine.
+set(only_at_night "mongodb-(dump-with-oplog|stopped-copy)|postgres-(directory-dump|stopped-copy|nightly-script)")
 foreach(system postgres mongodb redis etcd)
   set(cases ${here}/backups/backups_test.py ${holdfast} ${system} --programs=${systems}/${system})
-  holdfast_command_test(backups_${system} LABELS scenario server ${system} COMMAND ${cases})
+  holdfast_command_test(backups_${system} LABELS scenario server ${system} COMMAND ${cases} "--only=^(?!${only_at_night})")
   holdfast_command_test(backups_${system}_long LABELS nightly ${system} TIMEOUT 10800 COMMAND ${cases} --duration=10m)
 endforeach()
 holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
@@ -115,6 +117,17 @@ holdfast_command_test(backups_comparison_postgres LABELS scenario server postgre
 holdfast_command_test(backups_stalls LABELS scenario server sqlite COMMAND ${here}/backups/stall_test.py ${holdfast} Stalls)
 holdfast_command_test(backups_stalls_long LABELS nightly sqlite postgres TIMEOUT 3600
   COMMAND ${here}/backups/stall_test.py ${holdfast} EveryPartAtEveryMoment)
+
+# Scripts that know nothing of Holdfast.
+set(try_test ${here}/backups/try_test.py ${holdfast})
+holdfast_command_test(try_sqlite LABELS scenario server sqlite COMMAND ${try_test} Sqlite)
+holdfast_command_test(try_as_ordinary_user LABELS scenario server postgres COMMAND ${try_test} OrdinaryUser)
+holdfast_command_test(try_shells LABELS nightly sqlite COMMAND ${try_test} RemediesOfShells)
+holdfast_command_test(try_uploads LABELS nightly sqlite s3 COMMAND ${try_test} Uploads)
+foreach(class Postgres Mariadb Mysql Mongodb Redis)
+  string(TOLOWER ${class} system)
+  holdfast_command_test(try_${system} LABELS nightly ${system} TIMEOUT 3600 COMMAND ${try_test} ${class})
+endforeach()
 
 # --- Recipes: the commands around them, those that ship, and wrong ones
 

@@ -15,7 +15,7 @@ version=$(sed -n 's/^CMAKE_PROJECT_VERSION:.*=//p' "$build/CMakeCache.txt")
 architecture=$(dpkg --print-architecture)
 # The project has no address of its own. The domain .invalid is reserved for saying so.
 maintainer="${DEBFULLNAME:-The Holdfast authors} <${DEBEMAIL:-maintainers@holdfast.invalid}>"
-programs='python3 (>= 3.11), iproute2, nftables'
+programs='python3 (>= 3.11), iproute2, nftables, strace'
 c_library='c|m|dl|rt|pthread|resolv'
 compatible="$c_library|stdc\+\+|gcc_s|z|bz2|lzma|lz4|zstd|ssl|crypto|sodium|readline|tinfo"
 work=$(mktemp -d)

@@ -83,6 +83,7 @@ absl::Status RunningCampaign::Resume() {
   options_.settings = *settings;
   state_.set_ended(false);
   state_.mutable_campaign()->clear_interrupted();
+  state_.mutable_campaign()->clear_script();
   state_.mutable_campaign()->set_resumed(state_.campaign().resumed() + 1);
   if (const std::string before = BuildText(state_.campaign().build()); before != BuildText(ThisBuild())) {
     Note(absl::StrCat(state_.tally().counters().plans(), " plans had run before with another build: ", before));
@@ -279,7 +280,8 @@ absl::Status RunningCampaign::RunNewPlans() {
   PlanInvestigations();
   const bool has_list = options_.system->capabilities().can(plan::Ability::kDrills) && state_.settings().plans() == 0;
   absl::Status status = has_list ? RunList() : absl::OkStatus();
-  if (status.ok() && (!has_list || (TimeLeft() && GoOn()))) status = RunRandomPlans();
+  const bool ends_with_list = !state_.settings().use().stage().empty();
+  if (status.ok() && (!has_list || (!ends_with_list && TimeLeft() && GoOn()))) status = RunRandomPlans();
   CountTime();
   SettlePending();
   if (!status.ok()) return status;
@@ -455,6 +457,7 @@ Options RunningCampaign::Investigation() const {
 }
 
 void RunningCampaign::TakeFinding(PendingFinding pending) {
+  if (options_.on_failure) options_.on_failure(pending);
   NoteResembled(AsFound(pending), &state_);
   if (Defers() && CountAlike(pending)) return RemoveEvidenceOfRun(pending.result());
   *state_.add_pending() = std::move(pending);

@@ -51,6 +51,9 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
     reasons.push_back("no plan passed");
   }
   if (state.list().lacks_entries()) reasons.emplace_back(kLacksEntries);
+  if (reasons.empty() && campaign.has_script() && !campaign.script().is_finished()) {
+    reasons.emplace_back("the list of faults is not finished");
+  }
   if (state.missed_size() > 0) {
     const std::vector<std::string> names(state.missed().begin(), state.missed().end());
     const size_t shown = std::min(names.size(), kNamesShownMax);

@@ -35,6 +35,7 @@ std::string RepeatCommand(const Settings& settings, uint64_t plans) {
   } else if (!use.save().empty()) {
     absl::StrAppend(&command, " --save=", ShellWord(use.save()), " --restore=", ShellWord(use.restore()));
   }
+  if (!use.stage().empty()) absl::StrAppend(&command, " --stage=", ShellWord(use.stage()));
   if (!use.covers().empty()) absl::StrAppend(&command, " --covers=", use.covers());
   if (!use.load().empty()) absl::StrAppend(&command, " --load=", ShellWord(use.load()));
   if (!use.faults().empty()) absl::StrAppend(&command, " --faults=", use.faults());

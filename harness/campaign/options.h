@@ -52,6 +52,7 @@ struct Options {
   std::function<bool()> should_stop = nullptr;                              // asked several times a second
   std::function<void(const Progress::State&)> on_progress = nullptr;        // called several times a second
   std::function<void(const Cause& cause)> on_failure_that_waits = nullptr;  // a form of failure that is new, once
+  std::function<void(const PendingFinding& failure)> on_failure = nullptr;  // each failing plan
 
   bool ShouldStop() const { return should_stop && should_stop(); }
   void Tell(const Progress::State& state) const {

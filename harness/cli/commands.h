@@ -28,6 +28,7 @@ void AddReportCommand(CLI::App& app, int* exit_code);
 void AddRunCommand(CLI::App& app, int* exit_code);
 void AddScriptCommand(CLI::App& app, int* exit_code);
 void AddSystemsCommand(CLI::App& app, int* exit_code);
+void AddTryCommand(CLI::App& app, int* exit_code);
 
 void AddHuntCommand(CLI::App* bugs, int* exit_code);
 

@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/exit_code.h"
 #include "harness/cli/system_options.h"
@@ -118,6 +119,14 @@ void ExamineAbilities(const absl::Status& entered, const driver::RunGuard& guard
   report("power loss and disk faults", TryDisk(guard), DiskRemedy());
 }
 
+void ExamineStage() {
+  for (const auto& [need, subject] : {std::pair("tracer", "holdfast try"), {"s3", "scripts that upload to S3"}}) {
+    const absl::Status found = driver::AskStageProgram({"check", need}, "").status();
+    const std::vector<std::string> parts = absl::StrSplit(found.message(), absl::MaxSplits("; run: ", 1));
+    found.ok() ? PrintAble(subject) : PrintUnable(subject, {parts.front(), parts.size() > 1 ? parts.back() : ""});
+  }
+}
+
 void ExamineDatabase(const std::string& name) {
   const absl::StatusOr<std::string> program = DriverProgram(name);
   const absl::StatusOr<driver::Description> description =
@@ -143,6 +152,7 @@ int Examine(const std::string& programs) {
   } else {
     PrintUnable("real servers", {std::string(guard.status().message()), "export TMPDIR=/var/tmp"});
   }
+  ExamineStage();
   for (const std::string& name : KnownSystems()) ExamineDatabase(name);
   return kExitPass;
 }

@@ -58,6 +58,7 @@ int Main(int argc, char** argv) {
   app.set_version_flag("--version", absl::StrCat("holdfast ", BuildText(ThisBuild())));
   app.footer("Exit status: 0 pass, 1 finding, 2 bad input, 3 inconclusive (unknown, vacuous), 4 internal error.");
   int exit_code = kExitInternalError;
+  AddTryCommand(app, &exit_code);
   AddRunCommand(app, &exit_code);
   AddNightlyCommand(app, &exit_code);
   AddMergeCommand(app, &exit_code);

@@ -46,6 +46,7 @@ absl::StatusOr<std::unique_ptr<System>> OpenDriver(const SystemFlags& flags) {
   options.live.program = *program;
   options.live.work_parent = flags.work_dir;
   options.live.keeps_data = flags.keep_data;
+  options.live.cache = flags.cache;
   options.speed = flags.speed;
   if (!flags.disk.empty())
     options.live.disk = flags.disk == "xfs" ? process::disk::Model::kXfs : process::disk::Model::kExt4;
@@ -120,7 +121,14 @@ absl::StatusOr<driver::BackupCommands> BackupCommandsOf(const SystemFlags& flags
     commands.sandbox->repositories.push_back(path);
   }
   if (flags.no_sandbox) commands.sandbox.reset();
-  return commands;
+  if (flags.stage.empty()) return commands;
+  // Building a stage replaces programs of the machine.
+  if (flags.no_sandbox || !flags.writable.empty()) {
+    return absl::InvalidArgumentError("a stage is built only in a sandbox, so it excludes --no-sandbox and --writable");
+  }
+  const absl::StatusOr<driver::Stage> stage = driver::LoadStage(flags.stage);
+  if (!stage.ok()) return absl::InvalidArgumentError(absl::StrCat("--stage ", stage.status().message()));
+  return driver::WithStage(std::move(commands), *stage);
 }
 
 std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
@@ -138,6 +146,12 @@ std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
   use.set_durable(flags.durable);
   use.set_disk(flags.disk);
   *use.mutable_repositories() = {flags.repositories.begin(), flags.repositories.end()};
+  if (!flags.stage.empty()) {
+    const driver::StageFields stage = driver::LoadStage(flags.stage).value_or(driver::Stage()).fields;
+    use.set_stage(fs::absolute(flags.stage).string());
+    use.set_failed_nights(stage.failed_nights());
+    use.set_spares_restore(!stage.restore_script().empty() && flags.restore == stage.restore());
+  }
   campaign::KeepSecretVariables(&use);
   return use;
 }
@@ -202,7 +216,12 @@ void AddBackupOptions(CLI::App* command, SystemFlags* flags) {
           ->allow_extra_args(false),
       command->add_flag("--no-sandbox", flags->no_sandbox,
                         "Run your commands without a sandbox: they can reach and change all that you can"),
-      command->add_flag("--durable", flags->durable, "A backup that has succeeded must survive a power loss")};
+      command->add_flag("--durable", flags->durable, "A backup that has succeeded must survive a power loss"),
+      command
+          ->add_option("--stage", flags->stage,
+                       "Run your commands on the machine that `holdfast try` has found for them: its stage.json")
+          ->type_name("FILE")
+          ->needs(save)};
   for (CLI::Option* option : {save, restore}) option->group("Your own backups");
   for (CLI::Option* option : others) option->group("Your own backups");
   others[3]->excludes(others[5]);

@@ -45,6 +45,8 @@ struct SystemFlags {
   std::string disk = {};
   std::string older = {};  // the folder with the chaos server of another build; empty: all nodes run the same one
   std::map<std::string, std::string> settings = {};  // that all plans of a campaign have
+  std::string stage = {};                            // the file that `holdfast try` has written
+  std::string cache = {};                            // as in driver::Node
 };
 
 // The flags of a command that knows only the simulator.
@@ -107,6 +109,7 @@ void TakeSystem(const Stored& stored, SystemFlags* flags) {
   if (flags->load.empty()) flags->load = stored.use().load();
   if (flags->faults.empty()) flags->faults = stored.use().faults();
   if (flags->recipe.empty() && flags->save == stored.use().save()) flags->recipe = stored.use().recipe();
+  if (flags->stage.empty()) flags->stage = stored.use().stage();
   if (flags->disk.empty()) flags->disk = stored.use().disk();
   flags->durable |= stored.use().durable();
   const auto& repositories = stored.use().repositories();

@@ -50,13 +50,14 @@ size_t EditDistance(const std::string& a, const std::string& b) {
 
 }  // namespace
 
+bool HasColours() { return isatty(STDOUT_FILENO) == 1 && Variable("NO_COLOR").empty() && Variable("TERM") != "dumb"; }
+
 void PrintForPeople(const std::string& text) {
   std::string shown = text;
   if (const std::string command = Variable("HOLDFAST_COMMAND"); !command.empty()) {
     shown = absl::StrReplaceAll(text, {{": holdfast ", ": " + command + " "}, {"  holdfast ", "  " + command + " "}});
   }
-  const bool has_colours = isatty(STDOUT_FILENO) == 1 && Variable("NO_COLOR").empty() && Variable("TERM") != "dumb";
-  absl::PrintF("%s", has_colours ? Coloured(shown) : shown);
+  absl::PrintF("%s", HasColours() ? Coloured(shown) : shown);
 }
 
 std::string DidYouMean(const std::string& wrong, const std::vector<std::string>& names) {

@@ -8,6 +8,9 @@
 
 namespace holdfast::cli {
 
+// Returns whether the standard output takes colours.
+bool HasColours();
+
 // Prints a result. Commands in it begin as HOLDFAST_COMMAND says, which a script that wraps this program sets. Verdicts
 // have colours if the output is a terminal and NO_COLOR is empty or not set.
 void PrintForPeople(const std::string& text);

@@ -1,5 +1,6 @@
 holdfast_proto(holdfast_driver_proto FILES driver.proto COLD)
 holdfast_proto(holdfast_recipe_proto FILES recipe/recipe.proto COLD)
+holdfast_proto(holdfast_stage_proto FILES stage/stage.proto COLD)
 
 # What the guard needs too: it is a small program without protobuf.
 holdfast_library(holdfast_process_family SRCS host/process_family.cc)
@@ -22,7 +23,8 @@ holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
        host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/command_output.cc
        sandbox/file_checkpoint.cc sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_secrets.cc sandbox/user_command.cc
-  DEPS holdfast_command_watch holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
+       stage/sent_messages.cc stage/stage.cc stage/staged_machine.cc
+  DEPS holdfast_stage_proto holdfast_command_watch holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)
 
 # The same as the neutral cluster that plans run against.
@@ -39,7 +41,7 @@ holdfast_library(holdfast_driver_cluster
 holdfast_library(holdfast_driver_drill
   SRCS drill/child_work.cc drill/driver_drill_site.cc drill/folder_copy.cc drill/loaded_action.cc drill/preflight.cc
        drill/procedure_commands.cc drill/repository_disk.cc drill/repository_fault.cc drill/restore_action.cc drill/sample_reader.cc
-       drill/sample_writer.cc drill/saved_states.cc drill/shared_folders.cc drill/written_folders.cc
+       drill/sample_writer.cc drill/saved_states.cc drill/shared_folders.cc drill/written_folders.cc stage/rehearsal.cc
   DEPS holdfast_driver holdfast_drill_judge holdfast_path_shape holdfast_plan absl::time
   COLD)
 
@@ -79,6 +81,7 @@ function(holdfast_conformance_test system)
   set_tests_properties(${system}_driver PROPERTIES SKIP_REGULAR_EXPRESSION "--programs .*there is no such folder|${system} is not installed: ")
 endfunction()
 
+add_subdirectory(stage)
 add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)
@@ -86,6 +89,7 @@ add_subdirectory(systems/rocksdb)
 add_subdirectory(systems/sqlite)
 
 holdfast_test(holdfast_drill_site_test SRCS drill/folder_copy_test.cc drill/written_folders_test.cc sandbox/user_command_test.cc
+  stage/stage_test.cc
   DEPS holdfast_driver_drill)
 # The program holdfast-command is looked for beside the one that starts it.
 set_target_properties(holdfast_drill_site_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/harness/cli)

@@ -13,6 +13,7 @@
 #include "harness/driver/driver_workloads.h"
 #include "harness/driver/kept_evidence.h"
 #include "harness/driver/reproducer/defect_proof.h"
+#include "harness/plan/generate/fault_list.h"
 
 namespace holdfast::driver {
 namespace {
@@ -187,6 +188,7 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
                                        {choice.on_request().begin(), choice.on_request().end()}});
     }
   }
+  if (options.live.backup.stage) capabilities.settings.push_back({plan::kLostKindsSetting, {"none"}, {}});
   if (options.live.backup.empty() && capabilities.has_workloads()) {
     shared = RunGuard::Start(guard);
     if (!shared.ok()) return shared.status();
@@ -215,6 +217,8 @@ absl::StatusOr<std::shared_ptr<DrillSite>> DriverSystem::MakeDrillSite(const pla
                                 .evidence_parent = shared_->directory(),
                                 // The process ends with its drills.
                                 .open_evidence_parent = open(shared_->directory().c_str(), O_PATH | O_CLOEXEC)};
+  if (const auto lost = live.tuning.extract(plan::kLostKindsSetting))
+    site.lost_kinds = absl::StrSplit(lost.mapped(), ',');
   if (live.backup.recipe) {
     for (const plan::ServerSetting& choice : capabilities_.settings)
       live.tuning.try_emplace(choice.name, choice.values[0]);

@@ -24,6 +24,19 @@ void AddBackupRows(const google::protobuf::RepeatedPtrField<Backups::Row>& rows,
 
 }  // namespace
 
+Html ScriptSection(const campaign::ScriptVerdict& verdict) {
+  Html html;
+  html.Write("<section class=\"script\"><h1>{}</h1><p class=\"aside\">{}</p>", verdict.headline(), verdict.setting());
+  for (const campaign::ScriptVerdict::Mistake& mistake : verdict.mistakes()) {
+    const std::string line = mistake.line() == 0 ? "" : ":" + std::to_string(mistake.line());
+    html.Write(
+        "<article><h2><code>{}{}</code> {}</h2><p>{}</p><p><strong>{}</strong></p><p class=\"aside\">{}</p></article>",
+        mistake.file(), line, mistake.title(), mistake.cost(), mistake.remedy(), mistake.code());
+  }
+  for (const std::string& note : verdict.notes()) html.Write("<p>{}</p>", note);
+  return html.Raw("</section>");
+}
+
 Html BackupsSection(const Backups& backups) {
   Html html;
   html.Raw(

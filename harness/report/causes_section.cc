@@ -168,8 +168,9 @@ void AddCause(const Cause& cause, bool is_open, Html* html) {
   AddSteps(cause, html);
   html->Raw("</div>");
   AddFacts(cause, html);
+  html->Raw("<div>");
   AddEvidence(cause, html);
-  html->Raw("</div></details>");
+  html->Raw("</div></div></details>");
 }
 
 void AddBriefCause(const Cause& cause, Html* html) {

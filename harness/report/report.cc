@@ -32,7 +32,9 @@ std::string RenderReport(const campaign::Campaign& campaign) {
       "aria-label=\"Sections\"><ul><li><a href=\"#causes\">Causes</a></li><li><a href=\"#exercised\">Exercised</a></li>"
       "<li><a href=\"#trend\">Trend</a></li>");
   if (!campaign.has_backups()) html.Raw("<li><a href=\"#recovery\">Recovery</a></li>");
-  html.Raw("</ul></nav></header><main>").Add(VerdictSection(campaign)).Add(CausesSection(campaign));
+  html.Raw("</ul></nav></header><main>");
+  html.Add(campaign.has_script() ? ScriptSection(campaign.script()) : VerdictSection(campaign))
+      .Add(CausesSection(campaign));
   if (campaign.has_backups()) {
     html.Add(BackupsSection(campaign.backups())).Add(TrendSection(campaign));
   } else {

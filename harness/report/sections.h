@@ -31,6 +31,8 @@ Html CoverageSection(const campaign::Campaign& campaign);
 
 // Takes the place of that section, and of the one about recovery, in a campaign on a user's backups.
 Html BackupsSection(const campaign::Backups& backups);
+// Takes the place of the verdict in a campaign of `holdfast try`.
+Html ScriptSection(const campaign::ScriptVerdict& verdict);
 
 // This campaign beside the earlier ones of its folder.
 Html TrendSection(const campaign::Campaign& campaign);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "harness/campaign/output/script_verdict.h"
 #include "harness/history/utf8.h"
 
 namespace holdfast::campaign {
@@ -77,7 +78,24 @@ std::string Xml(const Test& test, const std::string& suite) {
                       Escaped(test.details), "</", test.outcome, "></testcase>\n");
 }
 
+Suite SuiteOfScript(const ScriptVerdict& verdict) {
+  Suite suite{"script"};
+  for (const ScriptVerdict::Mistake& mistake : verdict.mistakes()) {
+    suite.tests.push_back({.name = PlaceOfMistake(mistake) + " " + mistake.title(),
+                           .outcome = "failure",
+                           .message = mistake.cost(),
+                           .type = mistake.code(),
+                           .details = mistake.remedy()});
+  }
+  if (suite.tests.empty()) {
+    suite.tests.push_back(
+        {.name = "list of faults", .outcome = verdict.is_finished() ? "" : "error", .message = verdict.headline()});
+  }
+  return suite;
+}
+
 std::vector<Suite> SuitesOf(const Campaign& campaign) {
+  if (campaign.has_script()) return {SuiteOfScript(campaign.script())};
   std::vector<Suite> suites;
   if (campaign.has_canary()) {
     const Canary& canary = campaign.canary();

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "harness/campaign/search/entry_runner.h"
 #include "harness/plan/drill_calls.h"
 #include "harness/plan/generate/drill_plans.h"
@@ -54,11 +56,22 @@ class ChoiceSetRun {
         choices_(std::move(choices)),
         list_(options.system->capabilities().backup, scope.samples,
               progress->choice_set() == 0 ? plan::ChoiceSet::kFirst : plan::ChoiceSet::kFurther),
-        progress_(*progress),
-        taken_(progress->done().begin(), progress->done().end()) {}
+        progress_(*progress) {}
 
   absl::Status Run(const ListWatcher& watcher) {
     if (progress_.entries().empty()) Add(list_.FirstEntries());
+    absl::Status status;
+    // Each round leaves out further kinds, so this ends.
+    do {
+      has_new_lost_kinds_ = false;
+      taken_ = {progress_.done().begin(), progress_.done().end()};
+      status = RunEntries(watcher);
+    } while (status.ok() && has_new_lost_kinds_ && watcher.go_on());
+    return status;
+  }
+
+ private:
+  absl::Status RunEntries(const ListWatcher& watcher) {
     EntryRunner runner(options_.system);
     const auto run_input = [&runner](const std::string& input) {
       EntryTask task;
@@ -69,7 +82,7 @@ class ChoiceSetRun {
     const auto done = [&](uint64_t index, TrialReport report) {
       if (is_stopped) return;
       watcher.done(Take(static_cast<int>(index), std::move(report)));
-      is_stopped = !watcher.go_on();
+      is_stopped = has_new_lost_kinds_ || !watcher.go_on();
     };
     return RunMany(options_.pool,
                    {.next = [this] { return Next(); },
@@ -80,7 +93,22 @@ class ChoiceSetRun {
                     .run_input = run_input});
   }
 
- private:
+  // Returns whether the list can go on without the kinds of objects that this run has lost. It can't without rows.
+  bool LeaveOutLostKinds(const run::Result& result) {
+    if (options_.settings.use().stage().empty() || result.violations().empty() || result.counters().steps() > 1)
+      return false;
+    const auto& facts = result.violations(0).facts();
+    const auto wrong = std::ranges::find(facts, "wrong_kinds", &run::Violation::Fact::name);
+    if (wrong == facts.end()) return false;
+    const std::set<std::string> kinds = absl::StrSplit(wrong->text(), ',');
+    for (const char* of_data : {"table", "row", "collection", "document", "string"}) {
+      if (kinds.contains(of_data)) return false;
+    }
+    if (std::ranges::includes(lost_kinds_, kinds)) return false;
+    lost_kinds_.insert(kinds.begin(), kinds.end());
+    return has_new_lost_kinds_ = true;
+  }
+
   bool IsWanted(const plan::ListEntry& entry) const {
     // Only the first step of an entry has a fault.
     const plan::Drill& drill = entry.steps(0).drill();
@@ -88,9 +116,19 @@ class ChoiceSetRun {
            scope_.faults.contains(drill.fault() != plan::Drill::NO_FAULT ? drill.fault() : drill.restore_fault());
   }
 
+  // Somebody waits for the verdict on a stage, so it has no entry that could not show a mistake of the user's.
+  bool IsIdleOnStage(const plan::ListEntry& entry) const {
+    const SystemUse& use = options_.settings.use();
+    const plan::Drill& drill = entry.steps(0).drill();
+    if (use.stage().empty()) return false;
+    if (drill.action() == plan::Drill::RESTORE) return use.spares_restore();
+    return !plan::IsPromised(drill.fault(), options_.system->capabilities().backup);
+  }
+
   void Add(const std::vector<plan::ListEntry>& entries) {
     uint32_t number = 0;
     for (const plan::ListEntry& entry : entries) {
+      if (IsIdleOnStage(entry)) continue;
       if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part))
         *progress_.add_entries() = entry;
     }
@@ -110,6 +148,11 @@ class ChoiceSetRun {
     plan::Plan* const plan = trial.mutable_plan();
     *plan = plan::EmptyDrillPlan(kSeedOfList, options_.system->capabilities());
     *plan->mutable_settings() = {choices_.begin(), choices_.end()};
+    if (!lost_kinds_.empty()) {
+      plan::Setting* const lost = plan->add_settings();
+      lost->set_name(plan::kLostKindsSetting);
+      lost->set_value(absl::StrJoin(lost_kinds_, ","));
+    }
     plan->set_system(options_.settings.system());
     list_.AddSteps(progress_.entries(index), plan);
     CopySystem(options_.settings, &trial);
@@ -138,7 +181,7 @@ class ChoiceSetRun {
     if (is_judged) unjudged.erase(index);
     if (!is_judged) unjudged.insert(index);
     *progress_.mutable_unjudged() = {unjudged.begin(), unjudged.end()};
-    if (!is_judged) return ran;
+    if (!is_judged || LeaveOutLostKinds(result)) return ran;
     if (IsFailure(result) && result.counters().steps() <= entry.shared_steps()) return ran;
     ran.has_missed = !IsFailure(result) && !result.idle_steps().empty();
     // A backup that fails without a fault is no finding, but shows none of its places.
@@ -183,6 +226,7 @@ class ChoiceSetRun {
     for (const uint32_t fault : result.drill().possible_faults())
       counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
     counted.keeps_only_newest = result.drill().keeps_only_newest();
+    counted.failed_nights = options_.settings.use().failed_nights();
     std::set<std::string> places(progress_.places().begin(), progress_.places().end());
     Add(list_.EntriesAfter(counting, counted, &places));
     *progress_.mutable_places() = {places.begin(), places.end()};
@@ -197,6 +241,8 @@ class ChoiceSetRun {
   ListProgress& progress_;
   std::set<int> taken_;  // entries that are done or under way, or were not judged
   std::map<int, uint32_t> tries_;
+  std::set<std::string> lost_kinds_;
+  bool has_new_lost_kinds_ = false;  // The children compare them still, so new ones are needed.
 };
 
 }  // namespace

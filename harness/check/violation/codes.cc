@@ -743,6 +743,7 @@ constexpr FactKind kFactKinds[] = {
      "The highest exit status of the program that the fault struck. With 0, that program hid the failure."},
     {"commands", kText, "The native commands that ran during a user's backup, one a line."},
     {"server_errors", kText, "The last errors that the new server has logged during a restore that failed."},
+    {"wrong_kinds", kText, "All kinds of objects that differ after the restore."},
     {"programs", kText, "The programs that have written to the repository."},
     {"log", kText, "The last line of the server's log, or how a user's command ended and what it printed."},
     {"signal", kNumber, "The signal that ended the process, or 0 if it exited.", /*identifies=*/true},

@@ -142,6 +142,7 @@ std::vector<check::ObjectKind> DriverDrillSite::Kinds() const {
   for (const Description::ObjectKind& kind : system_->description().sample()) {
     kinds.push_back({kind.name(), kind.plural(),
                      kind.covers() > covers ? "outside --covers=" + Covers_Name(covers) : kind.why_not()});
+    if (options_.lost_kinds.contains(kind.name())) kinds.back().why_not = "every restore gets them wrong";
   }
   return kinds;
 }
@@ -156,6 +157,10 @@ std::string DriverDrillSite::WhyNot(Drill::Fault fault) const {
 
 std::string DriverDrillSite::WhyImpossible(Drill::Fault fault) const {
   const bool is_power_loss = fault == Drill::POWER || fault == Drill::POWER_AFTER;
+  const std::optional<Stage>& stage = options_.commands.stage;
+  if (stage && !stage->fields.why_no_crash().empty() && (is_power_loss || fault == Drill::CRASH)) {
+    return stage->fields.why_no_crash();
+  }
   if (is_power_loss && !has_notifier_) return "sync() can't be caught without a seccomp notifier";
   return fault >= Drill::IO_ERROR && repository_ != nullptr ? repository_->why_plain() : "";
 }
@@ -179,6 +184,24 @@ void DriverDrillSite::AwaitNewSecond() {
   }
 }
 
+absl::Status DriverDrillSite::RunAction(LoadedAction* action, Period* period) {
+  StagedMachine* const staged = system_->staged();
+  staged != nullptr ? staged->BeginNight() : AwaitNewSecond();
+  absl::Status status = action->Run(period);
+  last_backup_second_ = SecondOfClock();
+  if (staged == nullptr) return status;
+  CommandRun& command = period->command;
+  const bool may_have_failed =
+      command.strike && !plan::StandsStill(command.strike->fault) && command.strike->fault != Drill::POWER_AFTER;
+  if (command.succeeded && may_have_failed && staged->HasReportedFailure()) {
+    command.succeeded = false;
+    command.ending += "; its messages differ from those of a good night";
+    remarks_.insert("the script exits with 0 after some failures, and reports them only by its messages");
+  }
+  staged->EndNight(command.succeeded);
+  return status;
+}
+
 absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, const plan::Step& step) {
   Period period;
   absl::Status status = BringOriginalBack();
@@ -198,9 +221,7 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action],
                     procedure_.archives && procedure_.has_timelines},
                    backup, possible);
-  AwaitNewSecond();
-  if (status.ok()) status = run.Run(&period);
-  last_backup_second_ = SecondOfClock();
+  if (status.ok()) status = RunAction(&run, &period);
   if (!status.ok()) return status;
   if (run.has_restarted_locked_server())
     remarks_.insert("after a backup the database took no writes until it was restarted");
@@ -303,6 +324,7 @@ absl::StatusOr<uint32_t> DriverDrillSite::SaveState() {
   const absl::StatusOr<uint32_t> state = status.ok() ? states_->Save() : status;
   if (!state.ok()) return state;
   originals_.push_back({.last_transaction = last_transaction_, .last_backup_second = last_backup_second_});
+  if (system_->staged() != nullptr) originals_.back().calendar = system_->staged()->calendar();
   if (status = ReturnToState(*state); !status.ok()) return status;
   return state;
 }
@@ -316,6 +338,7 @@ absl::Status DriverDrillSite::ReturnToState(uint32_t state) {
   is_as_saved_ = true;
   last_transaction_ = originals_[state].last_transaction;
   last_backup_second_ = originals_[state].last_backup_second;
+  if (system_->staged() != nullptr) system_->staged()->calendar() = originals_[state].calendar;
   machine_.reset();
   return status;
 }

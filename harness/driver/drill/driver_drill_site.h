@@ -51,6 +51,7 @@ class DriverDrillSite final : public DrillSite {
     // The folder that takes the evidence of findings, and an open file of it, since the sandbox hides it. -1: none.
     std::string evidence_parent = {};
     int open_evidence_parent = -1;
+    std::set<std::string> lost_kinds = {};  // see kLostKindsSetting
   };
   // `folders` outlives the object.
   DriverDrillSite(std::unique_ptr<LiveSystem> system, Options options, const SharedFolders* folders);
@@ -66,6 +67,7 @@ class DriverDrillSite final : public DrillSite {
   SampleReader& reader() { return reader_; }
   // Remembers the files of the sandbox, if there is one. The next new server finds them as they are now.
   absl::Status KeepMachine();
+  void ForgetMachine() { machine_.reset(); }
   // Returns the files of the sandbox that have changed since, and the repositories that are not empty.
   std::vector<std::filesystem::path> ChangedFiles() const;
   absl::Status RollMachineBack() { return machine_ ? machine_->RollBack() : absl::OkStatus(); }
@@ -98,6 +100,8 @@ class DriverDrillSite final : public DrillSite {
   // Returns why this machine can't let the fault strike; empty if it can.
   std::string WhyImpossible(plan::Drill::Fault fault) const;
   void AwaitNewSecond();
+  // Runs the action, on a stage as one night.
+  absl::Status RunAction(LoadedAction* action, Period* period);
   absl::Status Change(uint32_t commands, uint64_t salt, Period* period);
   absl::Status BringOriginalBack();
   absl::Status StartAsOriginal();
@@ -114,6 +118,7 @@ class DriverDrillSite final : public DrillSite {
   struct SavedOriginal {
     uint32_t last_transaction = 0;
     std::time_t last_backup_second = 0;
+    StagedMachine::Calendar calendar = {};
     std::optional<check::DatabaseState> survey = {};  // after a start from the saved files
   };
 

@@ -128,6 +128,7 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
     if (writer_.Commit(kUnhinderedCommitMax)) continue;
     return absl::UnavailableError("the sample database takes no transaction: " + writer_.last_refusal());
   }
+  if (IsIdle() && system_.description().embedded()) Checkpoint();
   // A replica that the command reads must have them too.
   absl::Status status = system_.nodes().size() > 1 ? AwaitService(&system_) : absl::OkStatus();
   period->seen.earliest = writer_.committed().size();
@@ -205,7 +206,7 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
     const bool expires = drill_.action() == Drill::EXPIRE;
     return parts_.commands->Run(expires ? parts_.commands->Expire(drill_.keep()) : parts_.commands->Archive(), hooks);
   }
-  hooks.watch->pace = std::max(drill_.pace(), 1U);
+  hooks.watch->pace = IsIdle() ? 0 : std::max(drill_.pace(), 1U);
   hooks.watch->listing = drill_.listing() == Drill::ASCENDING    ? CommandWatch::Listing::kAscending
                          : drill_.listing() == Drill::DESCENDING ? CommandWatch::Listing::kDescending
                                                                  : CommandWatch::Listing::kAsStored;
@@ -241,6 +242,11 @@ void LoadedAction::LetTimePass() {
   request.mutable_archive()->set_finish_segment(true);
   if (system_.description().timelines()) system_.channel().Call(request, [](const Answer&) {});
   writer_.Commit(kHoldMax);
+  Checkpoint();
+}
+
+void LoadedAction::Checkpoint() {
+  Request request;
   request.mutable_maintain()->set_node(1);
   request.mutable_maintain()->set_kind("flush");
   request.set_deadline_ms(1'000);

@@ -63,6 +63,10 @@ class LoadedAction {
   absl::Status MarkTime(DrillSite::Period* period);
   absl::Status Meanwhile();
   void LetTimePass();
+  void Checkpoint();
+  // On a stage, a calm backup finds an idle database. A script that is wrong under load then shows its other mistakes
+  // too.
+  bool IsIdle() const { return drill_.is_calm() && system_.staged() != nullptr; }
   // Brings the original back into service, whatever the command has left.
   absl::Status Recover(DrillSite::Period* period);
 

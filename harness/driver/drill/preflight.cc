@@ -130,6 +130,16 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   return results;
 }
 
+Texts TextsOf(uint32_t backups, const Writes& writes) {
+  std::error_code error;
+  const WrittenFolders written = FoldersOf(writes, std::filesystem::current_path(error));
+  Texts results = {absl::StrCat(backups)};
+  results.insert(results.end(), written.reached.begin(), written.reached.end());
+  results.emplace_back();
+  results.insert(results.end(), written.unreached.begin(), written.unreached.end());
+  return results;
+}
+
 // Makes backups with the folders of the preparation on the disk. A pair makes two, since its second one also handles
 // the first. Returns nothing if the first one fails. Otherwise it returns how many have succeeded, the folders that can
 // lie on the disk, an empty text, and those that can't.
@@ -164,14 +174,17 @@ Texts TryBackup(LiveSystem::Options options, const DriverDrillSite::Preparation&
       writes.pointers.push_back(file);
     }
   }
-  std::error_code error;
-  if (made == 0 || !site.RollMachineBack().ok()) return {};
-  const WrittenFolders written = FoldersOf(writes, std::filesystem::current_path(error));
-  Texts results = {absl::StrCat(made)};
-  results.insert(results.end(), written.reached.begin(), written.reached.end());
-  results.emplace_back();
-  results.insert(results.end(), written.unreached.begin(), written.unreached.end());
-  return results;
+  return made == 0 || !site.RollMachineBack().ok() ? Texts() : TextsOf(made, writes);
+}
+
+// Returns the same from the two nights of a rehearsal. No server has to start for that.
+absl::StatusOr<Texts> RehearsedBackup(const LiveSystem::Options& options) {
+  const absl::StatusOr<std::unique_ptr<LiveSystem>> machine = LiveSystem::Create(options);
+  if (!machine.ok()) return machine.status();
+  const StageFields& stage = options.backup.stage->fields;
+  Writes writes{.files = {stage.backup_files().begin(), stage.backup_files().end()}};
+  for (const StageFields::Move& move : stage.moves()) writes.moves.emplace_back(move.source(), move.target());
+  return TextsOf(2, writes);
 }
 
 absl::Status FindWrittenFolders(const LiveSystem::Options& options, DriverDrillSite::Preparation* preparation) {
@@ -179,12 +192,17 @@ absl::Status FindWrittenFolders(const LiveSystem::Options& options, DriverDrillS
     begin("looking where your backup command writes");
     return TryBackup(options, *preparation);
   };
-  absl::StatusOr<Texts> results = InChildProcess(try_backup);
+  const bool is_rehearsed = options.backup.stage && !options.backup.is_durable;
+  absl::StatusOr<Texts> results = is_rehearsed
+                                      ? InChildProcess([&](const BeginStep&) { return RehearsedBackup(options); })
+                                      : InChildProcess(try_backup);
   if (!results.ok() || results->empty()) return results.status();
   const auto between = std::find(results->begin() + 1, results->end(), "");
   WrittenFolders& folders = preparation->folders;
   folders = {{results->begin() + 1, between}, {between + 1, results->end()}};
-  if (folders.reached.empty()) return absl::OkStatus();
+  if (folders.reached.empty() || (is_rehearsed && !options.backup.stage->fields.may_need_plain_folders())) {
+    return absl::OkStatus();
+  }
   // A command can't remove or rename a folder in which a disk is mounted, nor link a file across its border.
   const std::string made = results->front();
   results = InChildProcess(try_backup);

@@ -59,7 +59,7 @@ class ProcedureCommands {
   const std::string recipe_;  // the folder of its copy
   const std::string state_;
   uint64_t load_ms_ = 0;
-  std::set<std::string> own_names_ = {"state"};
+  std::set<std::string> own_names_ = {"state", kBucketsFolder};
 };
 
 }  // namespace holdfast::driver

@@ -176,7 +176,9 @@ absl::Status LiveSystem::Open() {
     if (absl::Status copied = CopyImage(options_.image, image); !copied.ok()) return copied;
   }
   if (options_.backup.is_sandboxed()) {
-    absl::StatusOr<std::unique_ptr<Sandbox>> sandbox = Sandbox::Enter(guard_->directory(), *options_.backup.sandbox);
+    SandboxOptions inside = *options_.backup.sandbox;
+    inside.cache = options_.cache;
+    absl::StatusOr<std::unique_ptr<Sandbox>> sandbox = Sandbox::Enter(guard_->directory(), inside);
     if (!sandbox.ok()) return sandbox.status();
     sandbox_ = *std::move(sandbox);
   }
@@ -193,11 +195,13 @@ absl::Status LiveSystem::Open() {
           absl::StrCat("no links are cut and no partitions made: ", std::string(network.status().message())));
     }
   }
+  if (absl::Status built = BuildStage(); !built.ok()) return built;
   DriverChannel::Options channel;
   channel.program = options_.program;
   channel.arguments = options_.arguments;
   channel.log_file = absl::StrCat(guard_->directory(), "/driver.log");
   channel.environment = {guard_->mark()};
+  if (staged_ != nullptr) channel.environment.push_back(staged_->DriverVariable());
   channel.network = network_ == nullptr ? -1 : network_->NamespaceOf(PrivateNetwork::kClients);
   channel.strict = options_.strict;
   absl::StatusOr<std::unique_ptr<DriverChannel>> started = DriverChannel::Start(channel);
@@ -222,6 +226,16 @@ absl::Status LiveSystem::Open() {
   }
   const bool is_drill = options_.backup.covers != covers_missing;
   return is_drill || harmless_power_loss() == Description::PowerLoss::never ? absl::OkStatus() : MountDisks();
+}
+
+absl::Status LiveSystem::BuildStage() {
+  if (!options_.backup.stage) return absl::OkStatus();
+  if (network_ == nullptr) {
+    return absl::UnavailableError(
+        "the script's server needs a network of its own; `holdfast doctor` says how to get one");
+  }
+  staged_ = std::make_unique<StagedMachine>(*options_.backup.stage, guard_->directory());
+  return staged_->Build(network_->NamespaceOf(1));
 }
 
 absl::Status LiveSystem::MountDisks() {

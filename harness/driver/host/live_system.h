@@ -26,6 +26,7 @@
 #include "harness/driver/host/run_guard.h"
 #include "harness/driver/host/system_nodes.h"
 #include "harness/driver/host/user_backup.h"
+#include "harness/driver/stage/staged_machine.h"
 #include "harness/process/stall_watch.h"
 
 namespace holdfast::driver {
@@ -73,6 +74,7 @@ class LiveSystem {
   PrivateNetwork* network() { return network_.get(); }  // null: there is none
   RunGuard& guard() { return *guard_; }
   const Sandbox* sandbox() const { return sandbox_.get(); }  // null: there is none
+  StagedMachine* staged() { return staged_.get(); }          // null: the commands have no stage
   const process::StallWatch& stalls() const { return *stalls_; }
   UserBackup* user_backup() { return user_backup_.get(); }  // null: the driver makes the snapshots
   // How much of the cluster may lose its power with these settings of the servers (Description.power_loss).
@@ -116,6 +118,7 @@ class LiveSystem {
  private:
   explicit LiveSystem(const Options& options) : options_(options) {}
   absl::Status Open();
+  absl::Status BuildStage();
   absl::Status MountDisks();
   absl::Status RestoreOffline(const std::string& path, uint32_t deadline_ms);
   absl::Status RestoreOnline(const std::string& path, uint32_t deadline_ms);
@@ -132,6 +135,7 @@ class LiveSystem {
   // The order matters: servers and driver end before their network and the guard.
   std::unique_ptr<RunGuard> guard_;
   std::unique_ptr<Sandbox> sandbox_;
+  std::unique_ptr<StagedMachine> staged_;
   std::unique_ptr<PrivateNetwork> network_;
   std::unique_ptr<DriverChannel> channel_;
   std::unique_ptr<process::StallWatch> stalls_;

@@ -68,6 +68,15 @@ int64_t BytesTakenBy(const std::string& path) {
 
 }  // namespace
 
+BackupCommands WithStage(BackupCommands commands, const Stage& stage) {
+  if (commands.save.empty()) commands.save = stage.fields.save();
+  if (commands.restore.empty()) commands.restore = stage.fields.restore();
+  if (commands.covers == covers_missing) Covers_Parse(stage.fields.covers(), &commands.covers);
+  commands.sandbox->opened.assign(stage.fields.opened().begin(), stage.fields.opened().end());
+  commands.stage = stage;
+  return commands;
+}
+
 void FitDescription(const BackupCommands& commands, Description* description) {
   if (commands.empty()) return;
   const auto& sizes = description->cluster_sizes();
@@ -122,6 +131,10 @@ UserBackup::UserBackup(LiveSystem* system, BackupCommands commands, std::string 
   secrets_.LearnVariables(environ);
   for (const std::string* command : {&commands_.save, &commands_.restore}) LearnSecretsOfCommand(*command, &secrets_);
   if (commands_.recipe) LearnSecretsOfFolder(commands_.recipe->folder, &secrets_);
+  if (commands_.stage) {
+    for (const std::string& secret : commands_.stage->fields.secrets())
+      secrets_.Learn("PASSWORD=" + QuotedForShell(secret));
+  }
   secrets_.Learn(commands_.load);  // Its files are data, which may hold more passwords than are remembered.
 }
 
@@ -182,15 +195,18 @@ absl::Status UserBackup::Begin(Task task, Hooks hooks) {
   // In a sandbox the command runs beside its server, so that it finds it on localhost.
   PrivateNetwork* const network = system_->network();
   const uint32_t end = commands_.is_sandboxed() ? node_ : PrivateNetwork::kClients;
-  auto command = UserCommand::Start({.command = task_.command,
-                                     .environment = Environment(),
-                                     .output_file = PathOf("output"),
-                                     .network = network == nullptr ? -1 : network->NamespaceOf(end),
-                                     .is_apart = commands_.is_sandboxed(),
-                                     .watch = hooks_.watch,
-                                     .disk = task_.disk,
-                                     .answer_file = task_.folder.empty() ? PathOf("answer") : "",
-                                     .mark = Mark()});
+  UserCommand::Options options{.command = task_.command,
+                               .environment = Environment(),
+                               .output_file = PathOf("output"),
+                               .network = network == nullptr ? -1 : network->NamespaceOf(end),
+                               .is_apart = commands_.is_sandboxed(),
+                               .watch = hooks_.watch,
+                               .disk = task_.disk,
+                               .answer_file = task_.folder.empty() ? PathOf("answer") : "",
+                               .mark = Mark()};
+  if (system_->staged() != nullptr && task_.job != Job::kOther)
+    system_->staged()->Prepare(task_.job == Job::kRestore, &options);
+  auto command = UserCommand::Start(options);
   if (!command.ok()) return command.status();
   command_ = *std::move(command);
   deadline_ = Clock::now() + std::chrono::milliseconds(task_.deadline_ms);
@@ -282,6 +298,10 @@ UserBackup::Ending UserBackup::End() {
               .counts = command_->counts(),
               .health = room_.ok() ? command_->health() : room_};
   command_.reset();
+  if (const absl::Status staged = system_->staged() != nullptr ? system_->staged()->Health() : absl::OkStatus();
+      !staged.ok()) {
+    details_.health.Update(absl::Status(staged.code(), secrets_.Masked(std::string(staged.message()))));
+  }
   if (!commands_.is_sandboxed()) Family().End(kCommandStopMs);
   const bool is_good = end && end->signal == 0 && end->exit_code == 0;
   const std::string failure = end ? absl::StrCat("failed (", end->Text(), ")") : "did not end in time";
@@ -289,7 +309,9 @@ UserBackup::Ending UserBackup::End() {
   std::string text = absl::StrCat(task_.title, " ", is_good ? "succeeded" : failure, " and printed",
                                   output.empty() ? " nothing" : ": ", output);
   if (is_good) return text;
-  if (commands_.is_sandboxed() && !details_.strike) {
+  // A rehearsal opens the folders that a script can't change.
+  const bool is_rehearsal = commands_.stage && commands_.stage->fields.next() != StageFields::DONE;
+  if (commands_.is_sandboxed() && !details_.strike && !is_rehearsal) {
     for (const absl::string_view line : absl::StrSplit(printed.End(), " | ")) {
       // The files in Holdfast's own directory are under no overlay.
       if (!absl::StrContains(line, system_->guard().directory()))

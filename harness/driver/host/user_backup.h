@@ -26,6 +26,7 @@
 #include "harness/driver/recipe/recipe.h"
 #include "harness/driver/sandbox/sandbox.h"
 #include "harness/driver/sandbox/user_command.h"
+#include "harness/driver/stage/stage.h"
 
 namespace holdfast::driver {
 
@@ -42,10 +43,14 @@ struct BackupCommands {
   std::optional<SandboxOptions> sandbox = SandboxOptions();
   std::optional<Recipe> recipe = {};  // `save` and `restore` then only name its executables.
   bool is_durable = false;
+  std::optional<Stage> stage = {};
 
   bool empty() const { return save.empty(); }
   bool is_sandboxed() const { return !empty() && sandbox.has_value(); }
 };
+
+// Returns the commands on this stage, which also gives those that are missing. REQUIRES: they have a sandbox.
+BackupCommands WithStage(BackupCommands commands, const Stage& stage);
 
 // Leaves out of a driver's description what holds only for its own snapshots, and what tests the system rather than a
 // backup of it. Does nothing without commands.

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -46,6 +47,10 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
     GiveUp("the network of the server");
   }
   if (argv[kApart][0] == '1' && !process::MountOwnProc()) GiveUp("mounting /proc");
+  for (const auto& [source, target] : CommandWatch::Options::FromText(argv[kOptions]).mounts) {
+    if (mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0 && errno != ENOENT)
+      GiveUp(target.c_str());
+  }
   const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
   ExposeCalls(argv[kWatched][0] == '1' ? ExposedCalls::kAll : ExposedCalls::kSyncs, to_watch);
   close(to_watch);

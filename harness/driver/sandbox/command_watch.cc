@@ -45,8 +45,10 @@ bool IsStream(const CallingThread& thread, int socket, bool breaks_it) {
 std::string CommandWatch::Options::Text() const {
   std::ostringstream text;
   text << pace << ' ' << static_cast<int>(fault) << ' ' << ordinal << ' ' << static_cast<int>(listing);
-  for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix})
+  for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix, spared_prefix})
     text << ' ' << std::quoted(word);
+  text << ' ' << mounts.size();
+  for (const auto& [source, target] : mounts) text << ' ' << std::quoted(source) << ' ' << std::quoted(target);
   for (const std::string& folder : disk) text << ' ' << std::quoted(folder);
   return text.str();
 }
@@ -58,6 +60,10 @@ CommandWatch::Options CommandWatch::Options::FromText(const std::string& text) {
   std::istringstream words(text);
   words >> options.pace >> fault >> options.ordinal >> listing >> std::quoted(options.kind.program) >>
       std::quoted(options.kind.operation) >> std::quoted(options.kind.shape) >> std::quoted(options.data_prefix);
+  size_t mounts = 0;
+  words >> std::quoted(options.spared_prefix) >> mounts;
+  options.mounts.resize(mounts);
+  for (auto& [source, target] : options.mounts) words >> std::quoted(source) >> std::quoted(target);
   options.fault = static_cast<CommandFault>(fault);
   options.listing = static_cast<Listing>(listing);
   for (std::string folder; words >> std::quoted(folder);) options.disk.push_back(folder);
@@ -151,7 +157,11 @@ int CommandWatch::OnCall(const seccomp_notif& call) {
 
 void CommandWatch::OnOpen(const CallingThread& thread, int folder, uint64_t path_address) {
   const std::string path = thread.PathAt(folder, path_address);
-  if (path.empty() || !path.starts_with(options_.data_prefix)) return;
+  const auto is_below = [&path](const auto& mount) {
+    return (std::filesystem::path(path).lexically_normal() / "").string().starts_with(mount.second + "/");
+  };
+  if (path.empty() || (!path.starts_with(options_.data_prefix) && std::ranges::none_of(options_.mounts, is_below)))
+    return;
   OnStep(thread, -1, /*is_connection=*/false, Count({thread.Program(), "open-data", "*"}));
 }
 
@@ -200,6 +210,7 @@ void CommandWatch::OnRequest(const CallingThread& thread, int socket, ino_t inod
 }
 
 int CommandWatch::OnWrite(const CallingThread& thread, Output output, const struct stat& info) {
+  if (!options_.spared_prefix.empty() && thread.PathOf(output.file).starts_with(options_.spared_prefix)) return 0;
   const Operation operation = output.bytes < kPageBytes ? kShortWrite : kLongWrite;
   ++counts_[operation];
   const bool fills_disk = options_.fault == CommandFault::kFullDisk || options_.fault == CommandFault::kLastWrite;

@@ -49,6 +49,9 @@ struct SystemCallKind {
   friend auto operator<=>(const SystemCallKind&, const SystemCallKind&) = default;
 };
 
+// The command sees each first path, a file or folder of the database, also at the second one.
+using DataMounts = std::vector<std::pair<std::string, std::string>>;
+
 class CommandWatch {
  public:
   enum class Listing : uint8_t { kAsStored, kAscending, kDescending };
@@ -60,6 +63,8 @@ class CommandWatch {
     Listing listing = Listing::kAsStored;
     std::string data_prefix = {};        // The paths of the database's files begin with it.
     std::vector<std::string> disk = {};  // as for AnswerWholeSync
+    DataMounts mounts = {};
+    std::string spared_prefix = {};  // Not empty: writes to paths that begin with it are neither counted nor struck.
 
     // These are how the options get to the program holdfast-command.
     std::string Text() const;

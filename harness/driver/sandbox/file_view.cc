@@ -244,9 +244,10 @@ absl::Status OpenFolders(const std::vector<std::string>& repositories, const std
 }
 
 // Returns the folders in which a user expects to write.
-std::vector<std::string> OpenedFolders(const std::string& here, const std::vector<std::string>& repositories) {
+std::vector<std::string> OpenedFolders(const std::string& here, const ViewOptions& options) {
   std::vector<std::string> opened(kOpenFolders.begin(), kOpenFolders.end());
-  opened.insert(opened.end(), repositories.begin(), repositories.end());
+  opened.insert(opened.end(), options.repositories.begin(), options.repositories.end());
+  opened.insert(opened.end(), options.opened.begin(), options.opened.end());
   opened.insert(opened.end(), {here, "/tmp"});
   for (const char* variable :
        {"TMPDIR", "TMP", "TEMP", "HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME"}) {
@@ -272,7 +273,7 @@ absl::Status MountStage(const std::string& stage) {
 absl::StatusOr<EnteredView> EnterFileView(const ViewOptions& options) {
   std::error_code error;
   const std::string here = fs::current_path(error);
-  FileView view(MountPoints(), OpenedFolders(here, options.repositories), options.is_root);
+  FileView view(MountPoints(), OpenedFolders(here, options), options.is_root);
   absl::Status status = MountStage(options.stage);
   if (!status.ok()) return status;
   view.Show("/");

@@ -20,6 +20,7 @@ struct ViewOptions {
   std::string stage;                      // a new folder, on which the memory is mounted
   std::vector<std::string> written;       // folders that are really written, as canonical paths
   std::vector<std::string> repositories;  // as in SandboxOptions
+  std::vector<std::string> opened;        // the same
   bool is_root = false;                   // on the machine
 };
 

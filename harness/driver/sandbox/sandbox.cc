@@ -71,8 +71,9 @@ absl::Status BringUpLoopback() {
 }
 
 ViewOptions ViewOf(const std::string& work_directory, const SandboxOptions& options) {
-  ViewOptions view{work_directory + "/sandbox", options.writable, options.repositories, geteuid() == 0};
+  ViewOptions view{work_directory + "/sandbox", options.writable, options.repositories, options.opened, geteuid() == 0};
   std::error_code error;
+  if (!options.cache.empty()) view.written.push_back(fs::canonical(options.cache, error));
   view.written.push_back(fs::canonical(work_directory, error));
 #ifdef __SANITIZE_ADDRESS__
   // The reports of processes in the sandbox have to reach cmake/sanitizers/fail_on_reports.sh.

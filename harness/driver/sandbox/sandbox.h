@@ -29,6 +29,9 @@ struct SandboxOptions {
   std::vector<std::string> writable = {};
   // These folders are empty inside, and every user can write to them. They need not exist on the machine.
   std::vector<std::string> repositories = {};
+  // An ordinary user can change these folders inside, and those above them, as if they were the user's own.
+  std::vector<std::string> opened = {};
+  std::string cache = {};  // as in Node; it is really written
 };
 
 class Sandbox {

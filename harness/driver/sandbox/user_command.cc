@@ -166,6 +166,7 @@ absl::Status WriteStandIns(const std::string& folder) {
 absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& options) {
   CommandWatch::Options watch = options.watch.value_or(CommandWatch::Options());
   watch.disk = options.disk;
+  watch.mounts = options.mounts;
   process::NodeProcess::Options launch;
   launch.binary = ProgramBeside("holdfast-command");
   if (launch.binary.empty()) return absl::NotFoundError("the program holdfast-command is not beside this one");

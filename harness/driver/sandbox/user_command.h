@@ -61,6 +61,7 @@ class UserCommand {
     std::vector<std::string> disk = {};  // as in CommandWatch, also without a watch
     std::string answer_file = {};        // Not empty: the standard output goes there, and not to `output_file`.
     std::string mark = {};               // "NAME=value": a variable that the command has, and its watch has not
+    DataMounts mounts = {};              // One whose source is not there is left out. REQUIRES: is_apart.
   };
   static absl::StatusOr<std::unique_ptr<UserCommand>> Start(const Options& options);
   ~UserCommand();  // kills it

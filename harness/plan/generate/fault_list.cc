@@ -205,6 +205,15 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   return step;
 }
 
+// Each night, the program that reads the most from the database is killed as it begins.
+std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t nights) {
+  std::vector<Drill::Call> kinds = KindsOf(kRequestCall, calls, kKindsMax);
+  std::ranges::move(KindsOf(kOpenDataCall, calls, kKindsMax), std::back_inserter(kinds));
+  if (kinds.empty()) return {};
+  const Drill::Call& reader = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
+  return std::vector<Step>(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, reader, 0));
+}
+
 }  // namespace
 
 FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceSet set)
@@ -270,13 +279,16 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
+      // To a script, all failures of one program look alike, and each program is killed somewhere.
+      const bool has_nights = counted.failed_nights > 0;
+      goes_on &= !has_nights || rank == 0 || rule.fault == Drill::KILL;
       for (const Drill::Call& kind : kinds) {
         std::vector<uint32_t> permilles = PermillesOf(rule.occurrences, samples_, kind.nth());
         if (!is_first_set && samples_ <= 2) permilles.resize(1);
         for (const uint32_t permille : permilles) {
           entries.push_back(EntryOf(index, ++rank, {StruckStep(history_[index], rule, kind, permille)}));
           if (goes_on) *entries.back().add_steps() = CalmStep(Drill::BACKUP);
-          goes_on &= !procedure_.is_recipe;
+          goes_on &= !procedure_.is_recipe && (!has_nights || rule.fault == Drill::KILL);
         }
       }
     }
@@ -288,6 +300,8 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   });
   if (counted.keeps_only_newest) {
     entries.push_back(EntryOf(first_part_, 2, std::vector<Step>(kBackupsForRotation, CalmStep(Drill::BACKUP))));
+    const std::vector<Step> nights = FailedNights(counted.calls.rbegin()->second, counted.failed_nights);
+    if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
   }
   entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
   return entries;

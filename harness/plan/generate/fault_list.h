@@ -4,6 +4,7 @@
 // each kind of operation of each program on each kind of file or connection, at its first and its last occurrence. An
 // entry repeats the history up to one step, and adds one fault to that step. A further backup shows what the fault
 // has left behind: it follows each fault of a pair, and the first of each sort in the far longer list of a recipe.
+// On a stage it follows each kill, and the first of each other fault.
 // Other entries bring about situations that have no place, such as a failover.
 //
 // A place that another step had gets no further entries, but each action still meets each fault at each operation once.
@@ -27,12 +28,17 @@
 
 namespace holdfast::plan {
 
+// A plan on a stage may have this setting. It names, with commas between them, the kinds of objects that the backup
+// loses even without a fault. They are not compared, so that one mistake does not hide all others.
+inline constexpr char kLostKindsSetting[] = "lost_kinds";
+
 // A run of a part of the history gives these counts.
 struct CountedHistory {
   // The operations of each step that was carried out without a finding, by its index. `nth` is their count.
   std::map<uint32_t, std::vector<Drill::Call>> calls;
   std::set<Drill::Fault> possible;  // on this machine and with these flags. NO_FAULT stands for forks of the history.
   bool keeps_only_newest = false;   // A pair keeps its backups in a place of its own, and may rotate them there.
+  uint32_t failed_nights = 0;       // Not 0: each backup is a night, and one entry lets so many fail in a row.
 };
 
 enum class ChoiceSet : uint8_t { kFirst, kFurther };

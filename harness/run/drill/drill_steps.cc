@@ -100,6 +100,11 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (beside && drill.fault() == Drill::EXPIRY) model().OnExpiry(std::max(drill.keep(), 1U));
   if (procedure_.keeps > 0) model().OnExpiry(procedure_.keeps);
   const bool is_struck = NoteFault(drill, *done);
+  // Of equal failures in a row, the last one shows what all of them have left.
+  const auto& steps = record_->plan().steps();
+  const bool comes_again = std::cmp_less(step_, steps.size()) &&
+                           steps[static_cast<int>(step_)].SerializeAsString() == step.SerializeAsString();
+  if (is_struck && !done->outcome.command.succeeded && comes_again && targets_.keeps_only_newest()) return;
   if (is_struck && !done->outcome.command.succeeded) RepairHelperFiles(*done->outcome.command.strike);
   const bool can_wait = !is_struck && done->outcome.command.succeeded && targets_.has_plain_restore() &&
                         drill.restore_fault() == Drill::NO_FAULT;

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "harness/history/utf8.h"
 #include "harness/run/drill/strike_text.h"
 
@@ -156,6 +157,9 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     return true;
   }
   check::Violation violation = ViolationOf(one, *attempt);
+  if (violation.code.starts_with("restore.object-") || violation.code == "restore.position-behind") {
+    violation.facts.emplace_back("wrong_kinds", absl::StrJoin(attempt->comparison.wrong, ","));
+  }
   const std::string& logged = attempt->restored.server_errors;
   if (!logged.empty()) violation.facts.emplace_back("server_errors", logged);
   const Period& period = periods_.at(one.order.wanted.period);

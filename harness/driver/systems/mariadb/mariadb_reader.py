@@ -14,6 +14,7 @@ import mariadb_survey as survey
 from holdfast_sdk import Refused
 from holdfast_sdk.groups import Groups, Layout, listed
 from holdfast_sdk.messages import Objects
+from holdfast_sdk.stage import STAGE
 from mariadb_catalogues import OF_ACCOUNTS, OF_SERVER, is_excluded, records
 from mariadb_cluster import Connection, Rejected, query
 from mariadb_definitions import BEYOND_BMP, Definition, Definitions
@@ -60,7 +61,7 @@ class Reader:
         query(connection, SESSION)
         reading = _Reading(self, connection, client, deadline)
         for name in survey.databases(connection):
-            if database in (None, name):
+            if database in (None, name) or name in STAGE.databases:
                 reading.add_database(name)
             else:
                 reading.found.notes.append(f"The database {shown(name)} is not compared. It belongs to --covers=server.")

@@ -16,12 +16,13 @@ from holdfast_sdk import Refused, Uncertain, tools
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups, listed
+from holdfast_sdk.stage import LARGE_VALUE_REPEATS, STAGE
 from mariadb_backups import load
 from mariadb_clients import TABLES, transaction
 from mariadb_cluster import Cluster, Connection, Rejected, be_patient, query
 from mariadb_products import Product
 from mariadb_reader import Reader
-from mariadb_servers import DATABASE, Servers
+from mariadb_servers import DATABASE, DATABASE_NAME, Servers
 
 Kind = pb.Description.ObjectKind
 Object = pb.Objects.Object
@@ -43,7 +44,7 @@ CREATE USER shop_owner@localhost IDENTIFIED BY 'owner'
 CREATE USER shop_app@'%' IDENTIFIED BY 'sample'
 CREATE USER former_clerk@'%' IDENTIFIED BY 'former' WITH MAX_USER_CONNECTIONS 3 ACCOUNT LOCK
 CREATE ROLE `Shop Readers`
-GRANT ALL ON holdfast.* TO shop_owner@localhost
+GRANT ALL ON * TO shop_owner@localhost
 CREATE TABLE sample_customers (id int PRIMARY KEY, name varchar(40) NOT NULL UNIQUE, balance bigint CHECK (balance >= 0))
 CREATE TABLE sample_orders (id bigint AUTO_INCREMENT PRIMARY KEY, customer int NOT NULL, amount decimal(12, 2),
   KEY by_customer (customer), CONSTRAINT of_customer FOREIGN KEY (customer) REFERENCES sample_customers (id))
@@ -73,7 +74,7 @@ INSERT INTO sample_customers SELECT seq, CONCAT('customer ', seq), 0 FROM seq_0_
 INSERT INTO sample_orders SELECT seq, seq % 20, seq * 1.25 FROM seq_1_to_120
 INSERT INTO sample_values (id, words) VALUES (1, NULL), (2, ''), (3, 'Grüße, 日本語, Ελληνικά, 🐬'), (4, 'tab\t, "quote", it''s \\N'),
   (5, 'two\r\nlines\n-- and a comment\n'), (6, 'DEFINER=`root`@`localhost` ENGINE=MyISAM; DROP DATABASE x; ERROR'), (7, ' blanks '),
-  (8, REPEAT('A value of three megabytes. ', 110000))
+  (8, REPEAT('A value of three megabytes. ', {repeats}))
 INSERT INTO sample_values (id, bytes) VALUES (10, x'00ff000d0a1a00'), (11, ''), (12, REPEAT(UNHEX(SHA2('bytes', 512)), 1000))
 INSERT INTO sample_values (id, number, exact, moment, day) VALUES (20, 1e308, 1e-30, '2038-01-18 03:14:07.999999', '1000-01-01'),
   (21, 0.1e0 + 0.2e0, 12345678901234567890.1, '2021-10-31 01:30', '9999-12-31 23:59:59.999999')
@@ -84,7 +85,7 @@ INSERT INTO invoices (net) SELECT seq FROM seq_1_to_30
 ALTER TABLE invoices AUTO_INCREMENT = 1000
 INSERT INTO visits VALUES ('2019-05-01', '/'), ('2024-02-29', '/cart'), ('2024-02-29', '/cart'), (NULL, NULL)
 INSERT INTO countries VALUES ('fi', 'Suomi'), ('at', 'Österreich')
-"""
+""".replace("{repeats}", str(LARGE_VALUE_REPEATS))
 # MySQL's CLONE copies only InnoDB's tables.
 OF_MARIADB = """
 ALTER TABLE countries ENGINE=Aria
@@ -133,6 +134,20 @@ def _statements(text: str) -> list[str]:
     return text.replace("\n  ", " ").strip().split("\n")
 
 
+def _make_logins(cluster: Cluster) -> None:
+    """The driver itself is root@'%', without a password. Only MariaDB lets an account have many passwords."""
+    for user, passwords in STAGE.passwords().items():
+        if cluster.servers.product.is_mysql:
+            passwords, how = [max(passwords)], "BY %s"
+        else:
+            how = "VIA " + " OR ".join(["mysql_native_password USING PASSWORD(%s)"] * len(passwords))
+        with cluster.open(cluster.primary) as connection:
+            for host in ("localhost", "127.0.0.1"):
+                query(connection, "CREATE USER IF NOT EXISTS %s@%s", [user, host])
+                query(connection, f"ALTER USER %s@%s IDENTIFIED {how}", [user, host, *passwords])
+                query(connection, "GRANT ALL ON *.* TO %s@%s WITH GRANT OPTION", [user, host])
+
+
 def _store_counters(connection: Connection) -> None:
     """Makes InnoDB write its counters of AUTO_INCREMENT as they are. A start would give back the numbers that it has only reserved."""
     query(connection, "SET sql_log_bin = OFF")
@@ -166,7 +181,7 @@ class Sample:
     def __init__(self, servers: Servers) -> None:
         self._covers = servers.covers
         self.groups = Groups(os.path.dirname(servers.places[1].dir))
-        self._reader = Reader(self.groups, {f"{DATABASE}.{name}" for name, _, _ in TRANSACTION})
+        self._reader = Reader(self.groups, {f"{DATABASE_NAME}.{name}" for name, _, _ in TRANSACTION})
         self._provided: bytes | None = None  # statements
         self._is_new = False  # The server has not been started again since it was filled.
 
@@ -176,13 +191,18 @@ class Sample:
         with cluster.open(cluster.primary) as connection:
             for statement in [*TABLES, f"USE {DATABASE}", *_statements(text)]:
                 query(connection, product.spell(statement))
+            for database in (*STAGE.databases[1:], *STAGE.idle_databases):
+                query(connection, f"CREATE DATABASE `{database}`")
+            for database, table in STAGE.other_tables().items():
+                query(connection, f"CREATE TABLE `{database}`.{table} (id int PRIMARY KEY) SELECT 1 AS id, 'ö' AS item")
+        _make_logins(cluster)
         self._is_new = True
 
     def commit(self, cluster: Cluster, number: int) -> pb.Objects:
         objects = []
         with transaction(cluster, "read committed") as connection:
             for name, row, statement in TRANSACTION:
-                rows, row = self._reader.listed[f"{DATABASE}.{name}"], row.format(n=number)
+                rows, row = self._reader.listed[f"{DATABASE_NAME}.{name}"], row.format(n=number)
                 gone = listed(rows, rows.lines(connection, f"WHERE {row}")) if statement.startswith("DELETE") else []
                 query(connection, statement.format(table=f"{DATABASE}.`{name}`", row=row, n=number))
                 objects += ([Object("row", one.name, one.parent, is_gone=True) for one in gone]
@@ -212,7 +232,7 @@ class Sample:
                 _store_counters(connection)
                 self._is_new = False
             client = [cluster.servers.product.client, *cluster.servers.login(cluster.primary)]
-            found = self._reader.read(connection, client, None if self._covers == "server" else DATABASE, deadline)
+            found = self._reader.read(connection, client, None if self._covers == "server" else DATABASE_NAME, deadline)
             if self._provided is None:
                 self._provided = self._outside_scope(cluster, connection, deadline)
         return found
@@ -223,6 +243,8 @@ class Sample:
                 file.write(self._provided)
                 file.flush()
                 load(cluster, file.name, deadline)
+        else:
+            _make_logins(cluster)
         cluster.close_idle()
 
     def _outside_scope(self, cluster: Cluster, connection: Connection, deadline: float) -> bytes:
@@ -232,7 +254,9 @@ class Sample:
         database = query(connection, f"SHOW CREATE DATABASE {DATABASE}")[0][1]
         script = "".join(f"{statement};\n" for statement in ("SET NAMES utf8mb4", *accounts.copy(connection), database)).encode()
         names = survey.databases(connection)
-        if self._covers == "rows" or names != [DATABASE]:
+        if STAGE and self._covers == "database":
+            return script + "".join(f"CREATE DATABASE IF NOT EXISTS {survey.quoted(name)};\n" for name in names).encode()
+        if self._covers == "rows" or names != [DATABASE_NAME]:
             script += _definitions(cluster, connection, names, deadline)
             if self._covers == "database":  # Its definitions were there only for the views of other databases that use them.
                 script += f"SET foreign_key_checks = OFF;\nDROP DATABASE {DATABASE};\n{database};\n".encode()

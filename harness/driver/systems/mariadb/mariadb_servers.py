@@ -15,9 +15,11 @@ from pathlib import Path
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.settings import chosen
+from holdfast_sdk.stage import STAGE
 from mariadb_products import Product
 
-DATABASE = "holdfast"
+DATABASE_NAME = STAGE.database_or("holdfast")
+DATABASE = f"`{DATABASE_NAME}`" if STAGE else DATABASE_NAME  # as statements have it
 USUAL_SOCKET = "/run/mysqld/mysqld.sock"
 
 FIRST_STATEMENTS = {
@@ -132,7 +134,8 @@ class Servers:
 
     def node_command(self, n: int) -> pb.NodeCommand:
         place = self.places[n]
-        address = {"host": place.host, "port": place.ports["sql"], "user": "root"}
+        # A production script is not told where its server is.
+        address: dict[str, object] = {"user": "root"} if STAGE else {"host": place.host, "port": place.ports["sql"], "user": "root"}
         if self._is_sandboxed:
             os.makedirs(os.path.dirname(USUAL_SOCKET), exist_ok=True)
             give_to_server(os.path.dirname(USUAL_SOCKET))
@@ -145,8 +148,8 @@ class Servers:
             command=pb.Command(["sh", "supervisor.sh"]),
             env={"SERVER": self.product.server_path(), "ORDER": self.order(n), "LIVES": f"{self.store}/lives-{n}",
                  "LOG": f"{self.store}/log-{n}", "SOCKET": USUAL_SOCKET * self._is_sandboxed},
-            client_env={**home, "MYSQL_HOST": place.host, "MYSQL_TCP_PORT": str(place.ports["sql"]),
-                        **dict.fromkeys(("MYSQL_PWD", "MYSQL_UNIX_PORT", "MYSQL_GROUP_SUFFIX"), "")},
+            client_env={**home, "MYSQL_HOST": "" if STAGE else place.host, "MYSQL_TCP_PORT": str(place.ports["sql"]),
+                        "MYSQL_UNIX_PORT": USUAL_SOCKET if STAGE else "", "MYSQL_PWD": "", "MYSQL_GROUP_SUFFIX": ""},
             files={"supervisor.sh": SUPERVISOR, "first.sql": FIRST_STATEMENTS[name] + WITHOUT_SYS * lacks_sys,
                    "server.cnf": _section("mysqld", self._options(n)),
                    "my.cnf": _section("client", address) + _section("mysqld", {"datadir": self.data(n)})},
@@ -167,4 +170,6 @@ class Servers:
             options |= self.product.binlog_options
         if self._is_sandboxed:
             options |= {"bind_address": ",".join(sorted({place.host, "127.0.0.1"})), "socket": USUAL_SOCKET}
+        if STAGE and self.product.is_mysql:  # A login with a password needs keys, and no distribution turns GTIDs on.
+            options |= {"auto_generate_certs": "ON", "caching_sha2_password_auto_generate_rsa_keys": "ON", "gtid_mode": "OFF"}
         return options | {flag: value for flag, value in self.tuning.items() if flag not in self.product.choices}

@@ -17,6 +17,7 @@ import bson
 from bson import CodecOptions, DatetimeConversion, json_util
 from holdfast_sdk.groups import Groups, Layout, listed, readable
 from holdfast_sdk.messages import Objects
+from holdfast_sdk.stage import STAGE
 from mongodb_set import Document
 
 Object = Objects.Object
@@ -76,7 +77,7 @@ class Reader:
         for name in client.list_database_names():
             db = client.get_database(name, codec_options=DECODED)
             entries = collections_of(db)
-            if entries and database not in (None, name):
+            if entries and database not in (None, name) and name not in STAGE.databases:
                 found.notes.append(f"The database {name} is not compared. It belongs to --covers=server.")
             elif entries:
                 found.objects.append(Object("database", name))

@@ -14,6 +14,7 @@ from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups
 from holdfast_sdk.sample import covered
+from holdfast_sdk.stage import STAGE
 from mongodb_reader import ACCOUNTS, DECODED, Documents, Reader, collections_of, line_of
 from mongodb_set import NAME, RAW, Document, reason
 from pymongo import ReturnDocument
@@ -69,6 +70,10 @@ class Sample:
         db.sample_customers.create_index("name", unique=True)
         db.sample_orders.create_index([("customer", 1), ("amount", -1)], partialFilterExpression={"amount": {"$gt": 0}})
         db.sample_invoices.create_index("due", expireAfterSeconds=3600)
+        for database, collection in STAGE.other_tables().items():
+            client[database][collection].insert_one({"_id": 1, "item": "ö"})
+        for (database, user), password in {(one.database, one.user): one.password for one in STAGE.logins if one.password}.items():
+            client[database].command("createUser", user, pwd=password, roles=[{"role": "root", "db": "admin"}])
         if self._covers == "server":
             client[OTHER_DATABASE].totals.insert_one({"_id": 1, "total": 7})
             db.command("createRole", "clerk", roles=[],

@@ -19,12 +19,14 @@ from bson.raw_bson import RawBSONDocument
 from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
 from holdfast_sdk.polling import time_left
+from holdfast_sdk.stage import STAGE
 from pymongo.errors import OperationFailure, PyMongoError
 from pymongo.read_preferences import Nearest, Primary
 
 Document = dict[str, Any]
 
-NAME = "holdfast"  # of the replica set, and of the database of rows and lists
+NAME = STAGE.database_or("holdfast")  # of the database of rows and lists
+SET_NAME = STAGE.replica_set or "holdfast"
 RAW = CodecOptions(document_class=RawBSONDocument)
 ALL = 1 << 30  # as the size of a batch
 ALREADY_INITIALIZED = 23
@@ -87,7 +89,7 @@ class ReplicaSet:
         self._election_ms = int(settings.get(ELECTION_TIMEOUT, self._election_ms))
         parameters = {**FIXED_PARAMETERS, **{name: settings[name] for name in PARAMETERS}}
         supervisor = [sys.executable, mongodb_resync.__file__] if self._may_resync else []
-        return [*supervisor, "mongod", f"--replSet={NAME}", "--dbpath=data", f"--bind_ip={place.host}",
+        return [*supervisor, "mongod", f"--replSet={SET_NAME}", "--dbpath=data", f"--bind_ip={place.host}",
                 f"--port={place.ports['main']}", "--nounixsocket", "--oplogSize=990", "--quiet", "--slowms=5000",
                 *(f"--{name}={settings[name]}" for name in OPTIONS),
                 *(f"--setParameter={name}={value}" for name, value in parameters.items())]
@@ -96,7 +98,7 @@ class ReplicaSet:
         return f"{self.places[n].host}:{self.places[n].ports['main']}"
 
     def url(self) -> str:
-        return f"mongodb://{','.join(self.address(n) for n in self.places)}/?replicaSet={NAME}"
+        return f"mongodb://{','.join(self.address(n) for n in self.places)}/?replicaSet={SET_NAME}"
 
     def client(self, retryable: bool = False) -> Any:
         if not self._clients:
@@ -123,7 +125,7 @@ class ReplicaSet:
     def initiation(self) -> Document:
         members = [{"_id": n, "host": self.address(n), "tags": {"n": str(n)}} for n in self.places]
         settings = {ELECTION_TIMEOUT: self._election_ms, "heartbeatIntervalMillis": 500}
-        return {"replSetInitiate": {"_id": NAME, "members": members, "settings": settings}}
+        return {"replSetInitiate": {"_id": SET_NAME, "members": members, "settings": settings}}
 
     def initiate(self) -> None:
         try:

@@ -97,6 +97,7 @@ class Cluster:
         self.is_backing_up = False
         self.contradictions: list[str] = []  # those that were noticed outside of `content`
         self._term = 0
+        self._database = "postgres"  # of the sessions
         self._idle: list[tuple[int, Connection]] = []  # connections to the primary, each with its term
         self._operator = threading.Lock()
 
@@ -117,7 +118,7 @@ class Cluster:
     def session(self) -> Iterator[Connection]:
         """Lends a connection to the primary. A transaction that is left open is rolled back."""
         term = self._term
-        connection = self._take_idle(term) or self.open(self.primary)
+        connection = self._take_idle(term) or self.open(self.primary, self._database)
         try:
             yield connection
         finally:
@@ -130,6 +131,12 @@ class Cluster:
                 self._idle.append((term, connection))
         if term != self._term:
             raise Uncertain("the answer is from a former primary")
+
+    def session_in(self, database: str) -> contextlib.AbstractContextManager[Connection]:
+        """Later sessions are in this database too."""
+        if database != self._database:
+            self._database, self._idle = database, []
+        return self.session()
 
     def close_idle(self) -> None:
         self._idle = []

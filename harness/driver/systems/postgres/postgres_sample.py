@@ -15,11 +15,12 @@ from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
+from holdfast_sdk.stage import LARGE_VALUE_REPEATS, STAGE
 from postgres_clients import EXTENSIONS, TABLES
 from postgres_catalogs import LOCAL_SETTINGS
 from postgres_cluster import Cluster, query
 from postgres_rows import line_of, texts_of
-from postgres_servers import make_server_directory, run
+from postgres_servers import SAMPLE_DATABASE, make_server_directory, run
 from postgres_survey import Survey
 
 SCHEMA = f"""{EXTENSIONS}; {TABLES};
@@ -60,7 +61,7 @@ SELECT setval('sample_orders_id_seq', 5000), setval('"Back Office".tickets', 700
 INSERT INTO sample_orders (customer, amount) SELECT g % 20, g * 1.25 FROM generate_series(1, 120) g;
 INSERT INTO sample_values (id, words) VALUES (1, NULL), (2, ''), (3, 'Grüße, 日本語, Ελληνικά, 🐘'), (4, E'tab\t, "quote", it''s \\N'),
   (5, E'two\r\nlines\n\\.\n-- and a comment\n'), (6, 'ALTER TABLE t OWNER TO postgres; DROP DATABASE x; ERROR'),
-  (7, ' blanks '), (8, repeat('A value of three megabytes. ', 110000));
+  (7, ' blanks '), (8, repeat('A value of three megabytes. ', {repeats}));
 INSERT INTO sample_values (id, bytes) VALUES (10, '\x00ff000d0a1a00'), (11, ''),
   (12, (SELECT string_agg(sha256(g::text::bytea), '') FROM generate_series(1, 2000) g));
 INSERT INTO sample_values (id, number, exact, moment) VALUES (20, 'NaN', 'NaN', 'infinity'), (21, '-0', 1e-40, '4713-01-01 BC'),
@@ -72,7 +73,7 @@ INSERT INTO "Back Office".invoices (customer, net) SELECT g % 20, g FROM generat
 INSERT INTO "Back Office".visits VALUES ('2019-05-01', '/'), ('2024-02-29', '/cart'), (NULL, NULL);
 REFRESH MATERIALIZED VIEW "Back Office".pages;
 SELECT lo_from_bytea(70001, '\x00ff'::bytea || repeat('large', 3000)::bytea); GRANT SELECT ON LARGE OBJECT 70001 TO shop_app
-"""
+""".replace("{repeats}", str(LARGE_VALUE_REPEATS))
 OTHER_DATABASE = "Old Shop"
 SERVER = ['GRANT "Shop Readers" TO shop_app', "ALTER ROLE shop_app SET statement_timeout = '30s'",
           f'CREATE DATABASE "{OTHER_DATABASE}" OWNER shop_owner',
@@ -90,7 +91,8 @@ TRANSACTION = [
 ]
 KEYS = {table: "key" if table in ("public.kv", "public.lists") else "id" for table, _ in TRANSACTION}
 # The lines of a dump that are about the database as a whole, and no part of what is in it.
-ABOUT_DATABASE = re.compile(r"^(?:ALTER DATABASE|ALTER ROLE .* IN DATABASE|(?:GRANT|REVOKE) .* ON DATABASE) postgres .*;$", re.MULTILINE)
+ABOUT_DATABASE = re.compile(r"^(?:ALTER DATABASE|ALTER ROLE .* IN DATABASE|(?:GRANT|REVOKE) .* ON DATABASE) "
+                            rf'"?{re.escape(SAMPLE_DATABASE)}"? .*;$', re.MULTILINE)
 
 # Native commands come between two backups, and while one stands still. Statements that are separated by ";;" are sent one by one.
 GRAMMAR = Grammar({"t": ["public.sample_added_<3>", '"Back Office"."Added <2>"'], "invoices": ['"Back Office".invoices']})
@@ -114,6 +116,19 @@ OF_SERVER = ["<CREATE|DROP> ROLE clerk_<3>", "ALTER ROLE shop_app PASSWORD 'p<10
 OF_ONE_NODE = ["ALTER SYSTEM SET wal_keep_size = '<0|0|1GB>';; SELECT pg_reload_conf()"]
 
 
+def _make_databases(cluster: Cluster) -> None:
+    for database in (*STAGE.databases, *STAGE.idle_databases):
+        if database != "postgres":
+            query(cluster.open(cluster.primary), f'CREATE DATABASE "{database}" STRATEGY file_copy')
+
+
+def _make_logins(cluster: Cluster) -> None:
+    for user in STAGE.passwords():
+        with contextlib.closing(cluster.open(cluster.primary)) as connection:
+            exists = query(connection, "SELECT FROM pg_roles WHERE rolname = %s", [user])
+            query(connection, f'{"ALTER" if exists else "CREATE"} ROLE "{user}" LOGIN SUPERUSER')
+
+
 class Sample:
     """It outlives the servers, since a new one is given what the original had."""
 
@@ -126,9 +141,13 @@ class Sample:
     def populate(self, cluster: Cluster) -> None:
         # A load of rows into an existing schema would have to disable a trigger on inserts.
         events = "UPDATE" if self._covers == "rows" else "INSERT OR UPDATE"
-        with cluster.session() as connection:
+        _make_databases(cluster)
+        for database, table in STAGE.other_tables().items():
+            query(cluster.open(cluster.primary, database), IN_OTHER_DATABASE.replace("stock", table))
+        with cluster.session_in(SAMPLE_DATABASE) as connection:
             query(connection, SCHEMA.replace("{trigger_events}", events))
             query(connection, ROWS)
+            _make_logins(cluster)
             if self._covers != "server":
                 return
             for statement in SERVER:
@@ -145,7 +164,7 @@ class Sample:
                  for table, statement in TRANSACTION]
         steps = ", ".join(f"s{i} AS ({part})" for i, part in enumerate(parts))
         results = " UNION ALL ".join(f"SELECT {i}, * FROM s{i}" for i in range(len(parts)))
-        with cluster.session() as connection:
+        with cluster.session_in(SAMPLE_DATABASE) as connection:
             try:
                 rows = query(connection, f"{LOCAL_SETTINGS}; WITH {steps} {results}")
             except psycopg2.Error as error:
@@ -166,7 +185,7 @@ class Sample:
         templates = OF_ROWS + OF_DATABASE * (self._covers != "rows") + OF_SERVER * (self._covers == "server")
         choices = random.Random(seed)
         command = GRAMMAR.expand(choices.choice(templates + OF_ONE_NODE * (len(cluster.servers.places) == 1)), choices)
-        with cluster.session() as connection:
+        with cluster.session_in(SAMPLE_DATABASE) as connection:
             try:
                 for statement in command.split(";; "):
                     query(connection, statement)
@@ -182,15 +201,18 @@ class Sample:
     def provide(self, cluster: Cluster, nothing: bool, deadline: float) -> None:
         self._make_mount_point(cluster)
         if self._provided and not nothing:
+            _make_databases(cluster)
             with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
                 print(self._provided, file=file, flush=True)
-                run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-d", cluster.servers.url(), "-f", file.name], deadline)
+                run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-d", cluster.servers.url(0, SAMPLE_DATABASE), "-f", file.name], deadline)
+        else:
+            _make_logins(cluster)
         cluster.close_idle()
 
     def _outside_scope(self, cluster: Cluster, deadline: float) -> str:
         if self._covers == "server":
             return ""
-        url = cluster.servers.url()
+        url = cluster.servers.url(0, SAMPLE_DATABASE)
         shared = run(["pg_dumpall", "--globals-only", "-E", "UTF8", "-d", url], deadline).replace("\nCREATE ROLE postgres;", "", 1)
         # The folders of tablespaces belong to the original, so the new server keeps its own in its data directory.
         shared = re.sub(r"(?m)^(CREATE TABLESPACE .* LOCATION )'.*';$", r"SET allow_in_place_tablespaces = on; \1'';", shared)

@@ -17,6 +17,7 @@ from typing import TypeVar
 from holdfast_sdk import messages as pb
 from holdfast_sdk import tools
 from holdfast_sdk.settings import chosen
+from holdfast_sdk.stage import STAGE
 
 Thing = TypeVar("Thing")
 
@@ -79,6 +80,7 @@ LOCALES: dict[str, list[str]] = {"C": [], "icu": ["--locale-provider=icu", "--ic
                                  "builtin": ["--locale-provider=builtin", "--builtin-locale=C.UTF-8"]}
 SEGMENT_BYTES = 1 << 20
 SOCKETS = "/var/run/postgresql"
+SAMPLE_DATABASE = STAGE.database_or("postgres")
 
 # Copies `data` from the folder $0, or else lets the arguments make it. Of several runs, the first rename counts.
 CACHED = """if [ -e "$0" ]; then exec cp -a "$0" data; fi
@@ -200,7 +202,8 @@ class Servers:
         place = self.places[n]
         removed = ("PGHOSTADDR", "PGSERVICE", "PGCLUSTER", "PGDATABASE", "PGSSLMODE", "PGREQUIRESSL", "PGOPTIONS")
         return {**dict.fromkeys(removed, ""), "PGHOST": SOCKETS if self._has_socket(n) else place.host,
-                "PGPORT": str(place.ports["sql"]), "PGDATA": place.dir + "/data", "PGUSER": "postgres"}
+                "PGPORT": str(place.ports["sql"]), "PGDATA": f"/var/lib/postgresql/{MAJOR}/main" if STAGE else place.dir + "/data",
+                "PGUSER": "postgres"}
 
     def _settings_for_user(self, n: int) -> dict[str, object]:
         settings: dict[str, object] = {}
@@ -221,6 +224,8 @@ class Servers:
         if self._cache:
             initdb[:0] = ["sh", "-c", CACHED, f"{self._cache}/{self.tuning['checksums']}-{self.tuning['locale']}"]
         commands = [initdb, ["sh", "-c", "echo \"include_if_exists '../settings.conf'\" >data/postgresql.conf"]]
+        if STAGE:  # The script sees `cluster` as /var/lib/postgresql/N.
+            commands.append(["sh", "-c", "mkdir cluster && mv data cluster/main && ln -s cluster/main data"])
         if self.tuning["tablespace"] == "yes":
             # It is made before there are standbys, which would otherwise use the same directory.
             commands.append(["sh", "-c", "mkdir tablespace && echo \"CREATE TABLESPACE other LOCATION '$1/tablespace'\""

@@ -8,10 +8,12 @@ import psycopg2
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups
+from holdfast_sdk.stage import STAGE
 from postgres_catalogs import LOCAL_SETTINGS, NOTES, OF_DATABASE, OF_SERVER, Reading
 from postgres_cluster import Connection, query, value
 from postgres_objects import Assembly
 from postgres_rows import RowReader
+from postgres_servers import SAMPLE_DATABASE
 from postgres_spelling import Spellings
 
 Kind = pb.Description.ObjectKind
@@ -40,10 +42,10 @@ KINDS = [
 ]
 # In a narrower scope these count only in the original. The owner of a database has the same kind as that of a table.
 KINDS_OF_SERVER = {kind.name for kind in KINDS if kind.covers == "server"}
-DATABASE_DIFFERS = ("Your commands leave the database postgres with another owner, other grants or another encoding or locale than it had, "
-                    "as dropdb and createdb can. After a restore, that is a finding only with --covers=server.")
+DATABASE_DIFFERS = (f"Your commands leave the database {SAMPLE_DATABASE} with another owner, other grants or another encoding or locale "
+                    "than it had, as dropdb and createdb can. After a restore, that is a finding only with --covers=server.")
 OTHER_DATABASES = """SELECT datname, quote_ident(datname) FROM pg_database
-WHERE datallowconn AND datconnlimit != -2 AND datname != 'postgres' ORDER BY 1"""
+WHERE datallowconn AND datconnlimit != -2 AND datname != current_database() ORDER BY 1"""
 OWNER = "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()"
 # A copy of files that changed meanwhile can have the right rows, and indexes that lack some of them.
 CHECK_INDEXES = """SELECT public.bt_index_check(indexrelid, true) FROM pg_index JOIN pg_class c ON c.oid = indexrelid
@@ -61,12 +63,12 @@ class Survey:
         self._notes: set[str] = set()
         self._readings: dict[tuple[int, bool], Reading] = {}  # by the server's version, and whether it is of the shared catalogs
         self._owners: dict[str, str] = {}  # of the databases, as they were at first
-        self._first_database = ""  # the owner, grants and attributes that the database `postgres` had at first
+        self._first_database = ""  # the owner, grants and attributes that the sample's database had at first
 
     def read(self, connect: Callable[[str], Connection]) -> pb.Objects:
         """`connect` opens a new connection to a database."""
         objects: list[pb.Objects.Object] = []
-        databases = [("postgres", "")]
+        databases = [(SAMPLE_DATABASE, "")]
         try:
             for database, place in databases:
                 with contextlib.closing(connect(database)) as connection:
@@ -74,8 +76,8 @@ class Survey:
                     objects += self._read_database(connection, place)
                     if not place:
                         objects += self._read_shared(connection)
-                    if self._covers == "server" and not place:
-                        databases += [(name, f" in the database {quoted}") for name, quoted in query(connection, OTHER_DATABASES)]
+                        databases += [(name, f" in the database {quoted}") for name, quoted in query(connection, OTHER_DATABASES)
+                                      if self._covers == "server" or name in STAGE.databases]
         except psycopg2.Error as error:
             is_damage = (error.pgcode or "")[:2] in ("XX", "58")
             raise (Refused if is_damage else Uncertain)(str(error)) from error
@@ -85,14 +87,15 @@ class Survey:
         shared = list(self._assembly(connection, "", is_shared=True).objects(""))
         if self._covers == "server":
             return shared
+        name = value(connection, "SELECT quote_ident(current_database())")
         access = "\n".join(f"{one.kind}={one.value}" for one in shared
-                           if one.parent == "database postgres" and one.kind in ("owner", "access list"))
-        database = access + "".join(one.value for one in shared if (one.kind, one.name) == ("database", "postgres"))
+                           if one.parent == f"database {name}" and one.kind in ("owner", "access list"))
+        database = access + "".join(one.value for one in shared if (one.kind, one.name) == ("database", name))
         self._first_database = self._first_database or database
         if database != self._first_database:
             self._notes.add(DATABASE_DIFFERS)
         return [*(one for one in shared if one.kind in KINDS_OF_SERVER),
-                pb.Objects.Object("configuration", "of access", "database postgres", access)]
+                pb.Objects.Object("configuration", "of access", f"database {name}", access)]
 
     def _read_database(self, connection: Connection, place: str) -> list[pb.Objects.Object]:
         owner = self._owners.setdefault(place, value(connection, OWNER))

@@ -21,6 +21,7 @@ from typing import Any, Iterator, Sequence
 from holdfast_sdk import Refused, Uncertain, require
 from holdfast_sdk import messages as pb
 from holdfast_sdk.polling import eventually, time_left
+from holdfast_sdk.stage import STAGE
 from valkey_settings import PASSWORD, USER, Settings
 
 try:
@@ -271,7 +272,7 @@ class Nodes:
                 self.insist(connection, ("WAITAOF", 1, replicas, 0), "appendonly is disabled")
             elif replicas:
                 connection.call("WAIT", replicas, 0)
-            if not self.settings.has_aof:
+            if not self.settings.has_aof and not STAGE:
                 self.insist(connection, ("SAVE",), "already in progress")
         except Refused as error:
             raise Uncertain(str(error)) from error

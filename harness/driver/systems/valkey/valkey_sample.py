@@ -13,6 +13,7 @@ from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
 from holdfast_sdk.polling import poll
 from holdfast_sdk.sample import covered, kinds_within
+from holdfast_sdk.stage import STAGE
 from valkey_keys import read_of
 from valkey_nodes import Command, Connection, ErrorReply, Nodes, is_refusal
 from valkey_settings import USER
@@ -67,6 +68,8 @@ class Sample:
                     connection.call("FUNCTION", "LOAD", LIBRARY)
                 if self._covers == "server":
                     connection.pipeline(("ACL", "SETUSER", "shop", "on", ">sample", "~{shop}*", "+@read"), ("ACL", "SAVE"))
+                if STAGE:
+                    connection.call("SAVE")
 
     def commit(self, nodes: Nodes, n: int, deadline: float) -> pb.Objects:
         written = [("string", f"{{shop}}balance:{n % 8}"), ("hash", "{shop}customers"), ("list", "{shop}orders"),

@@ -4,15 +4,19 @@ Every combination of settings has a documented way to make a write survive a los
 """
 from __future__ import annotations
 
+import os
 import re
 import shutil
+from hashlib import sha256
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.settings import chosen
+from holdfast_sdk.stage import STAGE
 from holdfast_sdk.tools import version_numbers, version_text
 
 USER = PASSWORD = "holdfast"
 DATABASES = 128
+USUAL_SOCKET = "/run/redis/redis-server.sock"
 
 # What a service manager and an operator do: a server that was told to shut down is started again, and the damaged end
 # of an append-only file is repaired as the manual says. Any other end is passed on, with its reason as the last line.
@@ -123,6 +127,8 @@ class Settings(dict[str, str]):
                  user_backup: pb.Node.UserBackup | None = None) -> None:
         super().__init__({"field-expiry": "never", "migration": "MIGRATE"})
         self.update(chosen(installation.tuning(), drawn))
+        if STAGE:
+            self.update(topology="replicas", durability="SAVE")
         self.installation, self.user_backup = installation, user_backup
         self.provided_users: dict[str, str] = {}  # the rules of the original's further users, by their names
         self.has_acl_file = user_backup is not None and user_backup.covers == "server"
@@ -147,13 +153,21 @@ class Settings(dict[str, str]):
             self["backup"] = self["backup"].replace("appendonlydir", "BGSAVE")
 
     def users(self) -> dict[str, str]:
+        of_script = {user: f"on >{PASSWORD} {' '.join('#' + sha256(one.encode()).hexdigest() for one in passwords)} ~* &* +@all"
+                     for user, passwords in STAGE.passwords().items()}
         return {"user default": f"on >{PASSWORD} ~* &* +@all" if self["default-user"] == "on" else "off",
-                f"user {USER}": f"on >{PASSWORD} ~* &* +@all", **{f"user {name}": rules for name, rules in self.provided_users.items()}}
+                f"user {USER}": f"on >{PASSWORD} ~* &* +@all",
+                **{f"user {name}": rules for name, rules in (of_script | self.provided_users).items()}}
 
     def fit_to_user(self, config: dict[str, object]) -> None:
         """Changes what of_server() has returned for a run with a user's backup commands."""
         if self.user_backup and self.user_backup.sandboxed and config["bind"] != "127.0.0.1":
             config["bind"] = f"{config['bind']} 127.0.0.1"
+        if STAGE:
+            # The server saves only when it is told to, or shuts down. That takes long enough for a script to overtake it.
+            os.makedirs(os.path.dirname(USUAL_SOCKET), exist_ok=True)
+            config.update({"save": "86400 1", "rdb-key-save-delay": 5000, "unixsocket": USUAL_SOCKET, "unixsocketperm": 777,
+                           "dbfilename": f'"{os.path.basename(STAGE.data_file) or "dump.rdb"}"'})
         if self.has_acl_file:
             for user in self.users():
                 del config[user]

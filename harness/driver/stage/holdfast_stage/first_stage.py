@@ -1,0 +1,74 @@
+"""Makes the stage with which a rehearsal begins, from the flags of `holdfast try`."""
+from __future__ import annotations
+
+import argparse
+import codecs
+import os
+import re
+import shlex
+from pathlib import Path
+
+from holdfast_stage import clients, installed, layout, source
+from holdfast_stage.stage import PROGRAMS, CannotTest, Stage
+
+SECRET_NAME = re.compile(r"pass|secret|token|key|(?<=_)pwd?\b", re.IGNORECASE)
+
+
+def read_variables(path: str) -> dict[str, str]:
+    """Reads a file as shells, Docker and systemd have it in common. Nothing is expanded."""
+    try:
+        with open(path, "rb") as file:
+            data = file.read(source.BYTES_MAX + 1)
+        if len(data) > source.BYTES_MAX:
+            raise CannotTest(f"--env-file {path}: it is larger than 1 MiB")
+        text = data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+    except OSError as error:
+        raise CannotTest(f"--env-file {path}: {error.strerror}") from error
+    except UnicodeError as error:
+        raise CannotTest(f"--env-file {path}: it is not UTF-8") from error
+    variables = {}
+    for number, line in enumerate(map(str.strip, re.split(r"\r\n?|\n", text)), 1):
+        found = re.fullmatch(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", line, re.ASCII)
+        if found and "\0" not in line:
+            variables[found[1]] = re.sub(r'\\(["\\$`])', r"\1", found[2] or "") or found[3] or found[4] or ""
+        elif line and not line.startswith("#"):
+            raise CannotTest(f"--env-file {path}:{number}: the line is not NAME=value")
+    return variables
+
+
+def command_of(script: str, arguments: list[str]) -> str:
+    """A script that was downloaded often lacks the right to be executed."""
+    words = [script if "/" in script else "./" + script, *arguments]
+    if os.access(script, os.X_OK):
+        return shlex.join(words)
+    first = source.text_of(script).partition("\n")[0].replace("/usr/bin/env ", "")
+    return shlex.join([*(first[2:].split() if first.startswith("#!") else ["bash"]), *words])
+
+
+def first_stage(options: list[str]) -> Stage:
+    parser = argparse.ArgumentParser()
+    for flag in ("--restore", "--env-file", "--system", "--covers"):
+        parser.add_argument(flag, default="")
+    parser.add_argument("--database", action="append", default=[])
+    flags = parser.parse_args(options[:options.index("--")])
+    name, *arguments = options[options.index("--") + 1:]
+    script = name if os.path.exists(name) else installed.find(name)
+    if not Path(script).is_file() or not os.access(script, os.R_OK):
+        raise CannotTest(f"{name}: {'it is no file that can be read' if script else 'there is no such file'}")
+    installed.tracer()
+    restore = command_of(flags.restore, []) if os.path.isfile(flags.restore) else flags.restore
+    stage = Stage(script=os.path.abspath(script), save=command_of(script, arguments), restore=restore or f"exec {PROGRAMS}/restore.sh",
+                  system=flags.system, covers=flags.covers or "database", sources=[os.path.abspath(script)],
+                  environment=read_variables(flags.env_file) if flags.env_file else {},
+                  given=[flag for flag, value in vars(flags).items() if value])
+    values = source.assignments(source.code_of(stage.sources)) | stage.environment
+    stage.secrets = [value for variable, value in values.items() if SECRET_NAME.search(variable) and re.fullmatch(r"[^$/`]\S+", value)]
+    for database in flags.database:
+        if "/" in database or flags.system == "sqlite" or layout.DATA_FILE.search(database):
+            stage.data_file = os.path.realpath(database)
+        elif clients.is_name(database):
+            stage.databases = list(dict.fromkeys(flags.database))
+        else:
+            raise CannotTest(f"--database {database}: a name has at most 63 letters, digits, blanks and any of _-.@")
+    layout.complete(stage)
+    return stage

@@ -1,0 +1,151 @@
+"""Learns from a trace what a script expects of its machine: folders, files, programs, accounts and containers.
+
+Only what is the same in every night is provided. A folder with a date in its name is the script's own business.
+"""
+from __future__ import annotations
+
+import grp
+import os
+import pwd
+import re
+
+from holdfast_stage import clients, installed, layout, source
+from holdfast_stage.stage import OWN_PASSWORD, Stage, add
+from holdfast_stage.trace import Access, Process, Trace
+
+SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
+COPIES = ("cp", "mv", "rsync", "scp", "install")
+READERS = (*COPIES, "tar", "zip", "find", "ls", "df", "du", "cat", "stat", "realpath", "readlink", "test", "tr", "head", "chmod", "chown")
+DATED = re.compile(r"2023|230307|070323|16781\d{5}|Tue|March|\btmp\.\w{6}|\*")
+NOT_OF_SCRIPTS = re.compile(r"/(proc|sys|dev|run/holdfast|usr/share|usr/lib/(?!postgresql)|etc/ld\.so)|.*/(locale|__pycache__)\b")
+LONG_SLEEPS_OF_LOOP = 3
+
+
+def _is_shell(stage: Stage, process: Process) -> bool:
+    return process.program in (*SHELLS, *map(os.path.basename, stage.sources), *map(os.path.basename, stage.restore.split()[:1]))
+
+
+def _target_of_copy(process: Process) -> str:
+    is_copy = process.program in COPIES and len(process.arguments) > 1 and ":" not in process.arguments[-1]
+    return os.path.normpath(os.path.join(process.folder, process.arguments[-1])) if is_copy else ""
+
+
+def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
+    """Finds where the script looks for the files of the database."""
+    if pattern := layout.OTHER_DATA_FOLDERS.get(stage.family):
+        add(stage.data_folders, (found[0] for one in trace.accesses if one.error and (_is_shell(stage, one.process) or one.process.program in READERS)
+                                 and (found := re.match(pattern, one.path)) and found[0] != layout.data_folder(stage)))
+    if stage.data_file or stage.family not in ("sqlite", "redis"):
+        return
+    made = set()
+    for one in trace.accesses:
+        process, path = one.process, one.path
+        if process.program == "sqlite3":
+            words = [word for before, word in zip(["", *process.arguments], process.arguments)
+                     if not word.startswith("-") and before.lstrip("-") not in ("cmd", "init", "separator")]
+            path = os.path.join(process.folder, re.sub(r"^file:|\?.*", "", words[0])) if words and words[0] not in ("", ":memory:") else ""
+        elif one.makes or path == _target_of_copy(process):
+            made.add(path)
+        elif not layout.DATA_FILE.search(path) or re.search(r"(?i)backup[^/]*(/[^/]*)?$", path.removeprefix(os.getcwd())):
+            continue
+        if path and path not in made and not DATED.search(path.removeprefix(os.getcwd())) and not path.startswith(work_directory):
+            stage.data_file = os.path.realpath(path)
+            return
+
+
+def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) -> None:
+    """`output` is all that the script has printed if it has made no backup. It then also gets what it has only looked for."""
+    made = {one.path for one in trace.accesses if one.makes and not one.error}
+    skipped = (work_directory, *(str(mount["target"]) for mount in stage.mounts), *filter(None, [stage.data_file]))
+    before = repr([stage.folders, stage.files])
+    for process in trace.processes:
+        if process.program in ("scp", "rsync") and (remote := re.match(r"[^/]*:(/.*)", "".join(process.arguments[-1:]))):
+            _add_folder(stage, os.path.dirname(remote[1]) if os.path.splitext(remote[1])[1] else os.path.normpath(remote[1]))
+    failed = [one for one in trace.accesses if one.error and not one.process.is_helper
+              and not NOT_OF_SCRIPTS.match(one.path) and not one.path.startswith(skipped)]
+    probes = []
+    for one in failed:
+        is_refused = one.error in ("EACCES", "EOVERFLOW", "EPERM")
+        if one.makes and one.path not in made and (is_refused or one.error == "ENOENT"):
+            if is_refused or os.path.dirname(one.path) not in made or _is_shell(stage, one.process):
+                _add_folder(stage, os.path.dirname(one.path), is_refused or os.path.dirname(one.path) in made)
+        elif one.error != "ENOENT":
+            continue
+        elif one.path == _target_of_copy(one.process):
+            # Without the folder, `cp dump.gz /backups` would make a file of that name.
+            source_name, target = one.process.arguments[-2:]
+            if target.endswith("/") or (os.path.splitext(source_name)[1] in (".gz", ".sql", ".tgz", ".zip", ".dump", ".rdb", ".db")
+                                        and re.search(r"(?i)(backup|archive|s$)[^./]*$", target) and "." not in os.path.basename(target)):
+                _add_folder(stage, one.path, True)
+        elif one.path in made or os.path.lexists(one.path) or DATED.search(one.path.removeprefix(os.getcwd())):
+            continue
+        elif one.call == "chdir":
+            _add_folder(stage, one.path)
+        elif one.path.endswith((".s3cfg", "rclone.conf", ".aws/credentials")) and _is_shell(stage, one.process):
+            stage.files[one.path] = ""
+        elif _is_complained_of(stage, one, trace.errors + output):
+            _provide(stage, one)
+        elif _is_shell(stage, one.process) and not os.path.dirname(one.path).endswith(("bin", "shims")):
+            probes.append(one)
+    is_stuck = output and before == repr([stage.folders, stage.files])
+    if is_stuck and probes and not any(clients.family_of(one.program) and one.time > probes[-1].time for one in trace.processes):
+        _provide(stage, probes[-1])
+
+
+def _is_complained_of(stage: Stage, access: Access, said: str) -> bool:
+    process = access.process
+    is_reader = process.program in READERS or clients.family_of(process.program) or _is_shell(stage, process) or access.call == "execve"
+    is_program = os.path.dirname(access.path).endswith(("bin", "shims"))
+    name = access.path if is_program else os.path.basename(access.path)
+    return bool(is_reader and re.search(rf"(?<![\w.-]){re.escape(name)}/?(?![\w/-]|\.\w)", said)
+                and (is_program or name in source.code_of(stage.sources) or any(name in word for word in process.arguments)
+                     or any(name in value for value in stage.environment.values())))
+
+
+def _add_folder(stage: Stage, folder: str, may_exist: bool = False) -> None:
+    while DATED.search(folder.removeprefix(os.getcwd())):
+        folder = os.path.dirname(folder)
+    if folder != "/" and (may_exist or not os.path.lexists(folder)):
+        add(stage.folders, [folder])
+
+
+def _provide(stage: Stage, access: Access) -> None:
+    path, name = access.path, os.path.basename(access.path)
+    if os.path.dirname(path).endswith("bin") or access.call == "execve":
+        add(stage.program_paths, [path] if installed.find(name) or clients.family_of(name) else [])
+    elif name.endswith(".cnf") or any(word.startswith("--defaults") and word.endswith(name) for word in access.process.arguments):
+        stage.files[path] = f"[client]\nuser=backup\npassword={OWN_PASSWORD}\n"
+    elif "pgpass" in name:
+        stage.files[path] = f"*:*:*:*:{OWN_PASSWORD}\n"
+    elif re.search(r"(?i)passw|_pass\b|\.pass|\.pw", name):
+        stage.files[path] = OWN_PASSWORD + "\n"
+    elif re.search(r"compose.*\.ya?ml$", name):
+        stage.files[path] = "services: {}\n"
+    elif not re.search(r"\.(?!(com|org|net|d)$)\w+$|(?i:env|conf(ig)?|rc|lock|-wal|-shm|-journal)$|^/etc/default|appendonly", path):
+        _add_folder(stage, path)
+
+
+def learn_names(stage: Stage, trace: Trace) -> None:
+    """Finds the accounts that the script acts as, and the containers that it may look for in a list."""
+    known = {one.pw_name for one in pwd.getpwall()} & {one.gr_name for one in grp.getgrall()}
+    for process in trace.processes:
+        line = " ".join([process.program, *process.arguments])
+        if found := re.match(r"(?:(?:sudo|runuser) (?:-\w+ )*-\w*u ?|(?:su|runuser|chown|chgrp) (?:-\w* )*)([\w:-]+)", line):
+            add(stage.accounts, (name for name in found[1].split(":") if re.match("[a-z_]", name) and name not in known))
+        if clients.family_of(process.program):
+            add(stage.database_containers, [process.environment.get("HOLDFAST_CONTAINER", "")])
+    listing = next((one for one in trace.processes if one.program in ("docker", "docker-compose", "podman", "kubectl", "rclone")
+                    and {"ps", "ls", "get", "listremotes"} & set(one.arguments)), None)
+    if listing:
+        sought = [word for one in trace.processes if one.program in ("grep", "egrep") and one.time > listing.time - 1
+                  for word in one.arguments if not word.startswith("-")]
+        names = (re.split(r"\\?\||\.\*", re.sub(r"\\b|[\^$():]", "", word))[0] for word in sought)
+        add(stage.names, (name for name in names if re.fullmatch(r"(?!Up|[Rr]unning|healthy|true)\w[\w.-]*", name)))
+
+
+def learn_loop(stage: Stage, trace: Trace, sleeps: str) -> None:
+    """`sleeps` has the real time of each long sleep. The stand-in has ended the script at the last one."""
+    times = [float(line) for line in sleeps.split()]
+    reads = [one.time for one in trace.processes if clients.family_of(one.program) or one.program in COPIES]
+    if len(times) >= LONG_SLEEPS_OF_LOOP and any(times[-2] < read < times[-1] for read in reads):
+        stage.ends_at_sleep = 1 if any(read < times[0] for read in reads) else 2

@@ -1,0 +1,179 @@
+"""Writes the restore script for a user who has none: it takes the newest complete backup, and loads it in the usual strict way."""
+from __future__ import annotations
+
+import fnmatch
+import os
+import re
+import shlex
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+from holdfast_stage import layout
+from holdfast_stage.formats import MARKERS, Content, contents_of
+from holdfast_stage.stage import CannotTest, Stage, distinct
+
+BYTES_MIN = 1024  # No backup of the sample is smaller.
+# These parts of a name change from night to night.
+CHANGING = re.compile(r"(?i)tmp\.\w{6,}|(?<![a-z\d])(?=[a-f]*\d)[a-f\d]{7,}(?![a-z])|\d+|(?<![a-z])(?:tue(sday)?|wed(nesday)?|mar(ch)?|"
+                      r"hourly|daily|weekly|monthly|yearly)(?![a-z])|[][*?\\]")
+
+HEAD = r"""#!/bin/bash
+# Restores the newest complete backup of {script} into a new server. `holdfast try` has written this file.
+# The server must have the accounts of the old one, and the empty databases. What it holds is replaced.
+#
+# NOT_AFTER is the end of the last good night, in seconds since 1970. A later file is taken only if no earlier one is complete.
+set -euo pipefail
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# newest FOLDER PATTERN OPEN: sets $backup to the newest file for which the function OPEN succeeds. That makes $it the file's content.
+newest() {
+  while IFS= read -r -u 3 backup; do
+    it=$backup
+    if "$3"; then echo "restoring $backup"; return; fi
+    echo "$backup is incomplete or damaged" >&2
+  done 3< <(find "$1/" -type f -path "$1/$2" -newermt "@${NOT_BEFORE:-0}" -printf '%T@ %p\n' |
+    awk -v end="${NOT_AFTER:-9e9}" '{ print ($1 > end + 0), $0 }' | sort -k1,1n -k2,2gr | cut -d' ' -f3-)
+  echo "error: no complete backup matches $1/$2" >&2
+  return 1
+}
+"""
+FUNCTIONS = {
+    "through": 'through() { local to; to=$(mktemp -p "$work") && "$1" -dc <"$it" >"$to" && it=$to; }',
+    "untar": 'untar() { local to; to=$(mktemp -dp "$work") && tar -xf "$it" -C "$to" && it=$to; }',
+    "unzip_all": 'unzip_all() { local to; to=$(mktemp -dp "$work") && unzip -q "$it" -d "$to" && it=$to; }',
+    "unstream": 'unstream() { local to; to=$(mktemp -dp "$work") && mbstream -x -C "$to" <"$it" && it=$to; }',
+    "member": """member() { it=$(find "$it" -type f -path "$it/$1" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]; }""",
+    "ends_with": 'ends_with() { [[ $(tail -c 300 "$it") == *"$1"* ]]; }',
+}
+CHECKS = {"pg_restore": 'pg_restore -f /dev/null "$it"', "pg-folder": 'pg_restore -f /dev/null "${it%/*}"',
+          "rdb": '@system-check-rdb "$it" >/dev/null', "sqlite-file": '[ -s "$it" ]'}
+# A dump with --clean drops what a new server lacks, and one of the whole server makes what a new server has.
+PSQL = r"""LC_ALL=C psql -Xq -o /dev/null -d @connected -f "$it" 2>"$work/errors"
+grep -nE '^(DROP|CREATE (ROLE|DATABASE)|ALTER .* DROP|SELECT pg_catalog.lo_unlink)' "$it" | sed 's/:.*/: ERROR/; s/^/:/' >"$work/harmless" || true
+if grep -vFf "$work/harmless" "$work/errors" | grep -E 'ERROR|error:' >&2; then exit 1; fi"""
+MONGORESTORE = "mongorestore --stopOnError --bypassDocumentValidation"
+LOADS = {
+    "psql": PSQL, "pg_dumpall": PSQL,
+    "pg_restore": 'pg_restore --exit-on-error -d @database "$it"', "pg-folder": 'pg_restore --exit-on-error -d @database "${it%/*}"',
+    "pg-files": 'systemctl stop postgresql\nrm -rf @folder\ncp -a "${it%/global/*}" @folder\nmkdir -p @folder/pg_wal\n'
+                'for wal in "${backup%/*}"/pg_wal.tar* "$work"/*/{,*/}pg_wal.tar*; do [ ! -e "$wal" ] || tar -xf "$wal" -C @folder/pg_wal; done\n'
+                "chown -R postgres: @folder\nchmod 700 @folder\nsystemctl start postgresql",
+    "mysql": '@client --binary-mode @connected <"$it"',
+    "mysql-files": 'cp -a "${it%/*}" "$work/data"\nif grep -qs full-backuped "$work"/data/*_checkpoints; then\n'
+                   '  mariadb-backup --prepare --target-dir="$work/data"\nfi\nsystemctl stop @system\nfind @folder -mindepth 1 -delete\n'
+                   'cp -a "$work/data/." @folder\nchown -R mysql: @folder\nsystemctl start @system',
+    "mongo-archive": MONGORESTORE + '@options --archive="$it"', "mongo-folder": MONGORESTORE + '@options --dir="@dump"',
+    "rdb": 'systemctl stop @system\ncp "$it" @file\nchown --reference=@folder @file\nsystemctl start @system',
+    "sqlite-file": 'rm -f @file{,-wal,-shm,-journal}\ncp "$it" @file\n'
+                   'for wal in "$it-wal" "${it%.*}"*wal; do [ ! -e "$wal" ] || cp "$wal" @file-wal; done',
+    "sqlite-dump": 'rm -f @file{,-wal,-shm,-journal}\nsqlite3 -bail @file <"$it"', "damaged": "exit 1",
+}
+
+
+class Copy(NamedTuple):
+    """Where each night puts one content."""
+
+    folder: str
+    pattern: str  # below it
+    content: Content
+    changed_ns: int
+    is_remote: bool
+
+
+def pattern_of(path: str, kept: list[str]) -> str:
+    """Returns the path with * for all that changes. The names of databases are `kept`, since they tell the files of one night apart."""
+    parts = re.split("(" + "|".join(map(re.escape, sorted(kept, key=len, reverse=True))) + ")", path) if kept else [path]
+    return re.sub(r"\*(?:[-_.:T ]{,2}\*)+", "*", "".join(part if part in kept else CHANGING.sub("*", part) for part in parts))
+
+
+def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
+    """Returns a folder as a word of the shell, and a pattern below it that both nights have met."""
+    own = re.match(re.escape(work_directory) + r"/(stage-buckets|repository/[^/]*)", path)
+    bases = [own[0]] if own else [folder for folder in ("", os.getcwd(), os.path.dirname(os.getcwd()), *stage.folders) if path.startswith(folder + "/")]
+    base = max(bases, key=len)
+    kept = [*(name for name in stage.databases if re.search(r"\d", name) or CHANGING.search(name)), *re.findall(r"stock_\d+|bz2|lz4|sqlite3|ibdata1", path)]
+    pattern = pattern_of(path[len(base) + 1:], kept)
+    if not own and not fnmatch.filter(stage.first_files, f"*/{pattern}"):
+        words = set(re.findall(r"[^\W_]+", " ".join(stage.first_files)))
+        pattern = pattern_of(re.sub(r"[^\W_]+", lambda word: word[0] if word[0] in words else "0", path[len(base) + 1:]), kept)
+    if own:
+        return '"$BUCKETS"' if own[1] == "stage-buckets" else '"$HOLDFAST_BACKUP"', pattern
+    fixed = os.path.dirname(pattern.partition("*")[0])
+    return shlex.quote(os.path.join(base or "/", fixed).rstrip("/") or "/."), pattern[len(fixed):].lstrip("/")
+
+
+def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Copy]:
+    """Returns what the second night has written, the best first: a copy on another machine is the one that counts in the end."""
+    sent = [word.partition(":")[2] for call in stage.calls if call.program in ("scp", "rsync") for word in call.arguments[-1:] if ":/" in word]
+    first_end = max(stage.first_files.values())
+    new = [path for path, changed in files.items() if changed != stage.first_files.get(path)]
+    copies = []
+    with tempfile.TemporaryDirectory(dir=work_directory + "/stage") as scratch:
+        # A file of the first night may have been moved or copied. A script that writes nothing new still has its first backup.
+        for paths in ([path for path in new if os.stat(path).st_mtime_ns > first_end], new, list(files)):
+            for path in [] if copies else paths:
+                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith((work_directory + "/stage-b", *sent)))
+                           for content in contents_of(Path(path), scratch)]
+    return sorted(copies, reverse=True, key=lambda one: (
+        one.content.format != "damaged", one.content.has_rows, one.content.has_schema, one.is_remote,
+        not one.folder.lstrip("'").startswith("/tmp") or os.getcwd() in one.folder, "*" in one.pattern, one.changed_ns))
+
+
+def _chosen(stage: Stage, copies: list[Copy]) -> list[Copy]:
+    """Returns one copy for each database."""
+    chosen = [one for one in copies if one.content.format == "pg_dumpall" and not one.content.databases][:1]  # the roles
+    wanted = set(range(len(stage.databases)))
+    for one in copies:
+        has = wanted if one.content.databases is None else wanted & one.content.databases
+        if not has:
+            continue
+        others = [other for other in copies if has & (other.content.databases or set()) and other.content[3:] != one.content[3:]]
+        if (not one.content.is_whole and len(copies) > len(stage.databases)) or (not one.content.has_schema and others):
+            raise CannotTest("the backup has several files for one database; give the command that restores them with --restore")
+        chosen.append(one)
+        wanted = wanted - has
+    return chosen if len(wanted) < len(stage.databases) else []
+
+
+def _lines(stage: Stage, number: int, copy: Copy) -> str:
+    content = copy.content
+    kept = [*stage.databases, "ibdata1", *(f"stock_{i}" for i in range(len(stage.databases)))]
+    steps = [shlex.join((name, pattern_of(words[0], kept)) if name == "member" else (name, *words)) for name, *words in content.steps]
+    database = shlex.quote(stage.databases[min(content.databases or [0])])
+    is_of_server = content.creates_database or content.format == "pg_dumpall"
+    is_one_folder = content.format == "mongo-folder" and not content.has_oplog
+    words = {"database": database, "connected": ("postgres" if stage.system == "postgres" else "") if is_of_server else database,
+             "system": stage.system, "client": stage.system, "folder": shlex.quote(layout.data_folder(stage)),
+             "file": shlex.quote(stage.data_file or layout.data_folder(stage) + ("/database" if stage.system == "sqlite" else "/dump.rdb")),
+             "options": " --oplogReplay" * content.has_oplog + " --gzip" * content.is_gzipped + f" --db={database}" * is_one_folder,
+             "dump": "${it%/*}" if is_one_folder else "${it%/*/*}"}
+    check, load = (re.sub(r"@([a-z]+)", lambda name: words[name[1]], text) for text in (CHECKS.get(content.format, ""), LOADS[content.format]))
+    return (f"\nopen_{number}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
+            f"newest {copy.folder} {shlex.quote(copy.pattern)} open_{number}\n{load}\n")
+
+
+def _shown(copy: Copy) -> str:
+    folder = shlex.split(copy.folder)[0].replace("$BUCKETS", "s3:/")
+    is_folder = copy.content.format in MARKERS.values() and not copy.content.steps
+    return f"{folder}/{os.path.dirname(copy.pattern) if is_folder else copy.pattern}".removeprefix(os.getcwd() + "/")
+
+
+def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
+    """`files` are those that two nights have left, with the times of their last changes."""
+    copies = _copies(stage, files, work_directory)
+    chosen = _chosen(stage, copies)
+    if not chosen:
+        largest = max(files, key=os.path.getsize).replace(work_directory + "/stage-buckets", "s3:/")
+        raise CannotTest(f"Holdfast recognises no backup in {largest}, which may be encrypted; give the command that restores it with --restore")
+    if "covers" not in stage.given and not chosen[-1].content.has_schema:
+        stage.covers = "rows"
+    stage.formats = distinct(copy.content.format for copy in chosen)
+    stage.restored = distinct(map(_shown, chosen))
+    stage.not_restored = [one for one in distinct(_shown(copy) for copy in copies if copy.content.databases != frozenset()) if one not in stage.restored]
+    functions = [FUNCTIONS[name] + "\n" for name in distinct(step[0] for copy in chosen for step in copy.content.steps)]
+    if any("$BUCKETS" in copy.folder for copy in chosen):
+        functions.append(': "${BUCKETS:?must name a folder with a copy of each bucket, such as: aws s3 sync s3://NAME FOLDER/NAME}"\n')
+    stage.restore_script = "".join([HEAD.replace("{script}", stage.shown(os.path.basename(stage.script))), *functions,
+                                    *(_lines(stage, number, copy) for number, copy in enumerate(chosen, 1))])

@@ -1,0 +1,80 @@
+"""Reads shell scripts as far as that is possible without running them: their lines, their variables, and where a call stands."""
+from __future__ import annotations
+
+import functools
+import re
+from collections.abc import Iterable
+
+BYTES_MAX = 1 << 20
+ONLY_MENTIONS = re.compile(r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
+ASSIGNMENT = re.compile(r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
+
+
+@functools.cache
+def text_of(path: str) -> str:
+    """Returns an empty text for a file that can't be read, or is no text."""
+    try:
+        with open(path, encoding="utf-8", errors="replace") as file:
+            text = file.read(BYTES_MAX)
+    except OSError:
+        return ""
+    return "" if "\0" in text else text
+
+
+@functools.cache
+def lines_of(path: str) -> dict[int, str]:
+    """Returns the commands without comments, by the numbers of their first lines. A line that is continued is joined."""
+    lines: dict[int, str] = {}
+    first = 0
+    for number, line in enumerate(text_of(path).split("\n"), 1):
+        line = re.sub(r"""^\s*#.*|\s#[^"']*$""", "", line).rstrip()
+        if line:
+            first = first or number
+            lines[first] = lines.get(first, "") + line.removesuffix("\\")
+        if not line.endswith(("\\", "|", "&&")):
+            first = 0
+    return lines
+
+
+def code_of(paths: Iterable[str]) -> str:
+    return "\n".join(line for path in paths for line in lines_of(path).values())
+
+
+def assignments(code: str) -> dict[str, str]:
+    """Returns the last value of each variable. Of `${NAME:-default}` it is the default."""
+    return {name: re.sub(r"^\$\{\w+:?[-=](.*)\}$", r"\1", "".join(values)) for name, *values in ASSIGNMENT.findall(code)}
+
+
+def unset_variables(code: str, environment: Iterable[str]) -> list[str]:
+    """Returns those that the script uses without a default, and never sets."""
+    used = re.findall(r"\$([A-Z][A-Z\d_]+)|\$\{([A-Z][A-Z\d_]+)(?::?\?[^}]*|:?-)?\}", code)
+    of_shell = r"BASH.*|E?UID|PIPESTATUS|OPT(ARG|IND)|LINENO|RANDOM|SECONDS|HOSTNAME|OSTYPE|FUNCNAME|REPLY|IFS|PPID|NF|USER|HOLDFAST_.*"
+    return [name for name in dict.fromkeys(map("".join, used)) if name not in environment and not re.fullmatch(of_shell, name)
+            and not re.search(rf"\b{name}(=(?!\"?\$\{{{name}(:?\?|:?-\}}|\}}))|:=)|\b(for|read) [^$\n]*\b{name}\b", code)]
+
+
+def first_line_of(path: str, line: int) -> int:
+    """Returns the line in which the command begins that goes on in this one."""
+    return max((first for first in lines_of(path) if first <= line), default=0)
+
+
+def pattern_of(program: str, code: str) -> str:
+    """Returns a regular expression for the program, and for the variables that hold it."""
+    word = rf"(?<![\w.-]){re.escape(program)}(?![\w./-])"
+    holders = [name for name, value in assignments(code).items() if re.search(word, value) and (
+        not re.match(r"\$\(|`", value) or re.search("which|command -v", value))]
+    return "|".join([word, *(rf"\$\{{?{name}\b" for name in holders)])
+
+
+def locate(program: str, arguments: list[str], paths: list[str]) -> tuple[str, int]:
+    """Returns the file and the line that have most likely started the program. The line is 0 if several are as likely."""
+    pattern = re.compile(pattern_of(program, code_of(paths)))
+    words = {word.partition("=")[0] for word in arguments}
+    ranked = []
+    for path in paths:
+        for number, line in lines_of(path).items():
+            is_plain_assignment = ASSIGNMENT.match(line) and not re.search(r"(\$\(|`)(?!which|command -v)", line)
+            if pattern.search(line) and not ONLY_MENTIONS.match(line) and not is_plain_assignment:
+                ranked.append((len(words & set(re.split(r"""[\s"'=]+""", line))), path, number))
+    ranked.sort(reverse=True)
+    return ranked[0][1:] if ranked and (len(ranked) == 1 or ranked[0][0] > ranked[1][0]) else (paths[0], 0)

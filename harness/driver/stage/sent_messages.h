@@ -1,0 +1,17 @@
+// Tells whether a script has reported a failure by mail, to the system's log or to a hook, whatever its exit status.
+// Dates, sizes, durations and temporary names differ between good nights too, so they do not count. Pure functions.
+
+#ifndef HARNESS_DRIVER_STAGE_SENT_MESSAGES_H_
+#define HARNESS_DRIVER_STAGE_SENT_MESSAGES_H_
+
+#include <string>
+#include <vector>
+
+namespace holdfast::driver {
+
+// Returns whether `sent` has a line that no good night had, or lacks one that all of them had.
+bool DiffersFromGoodNights(const std::string& sent, const std::vector<std::string>& good_nights);
+
+}  // namespace holdfast::driver
+
+#endif  // HARNESS_DRIVER_STAGE_SENT_MESSAGES_H_

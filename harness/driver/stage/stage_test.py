@@ -1,0 +1,86 @@
+"""Tests the parts of holdfast-stage that need no sandbox. scenarios/backups/try_test.py tests the whole."""
+import fnmatch
+import gzip
+import os
+import subprocess
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+from holdfast_stage import clients, restore_script, source
+from holdfast_stage.first_stage import read_variables
+from holdfast_stage.stage import CannotTest, Stage
+from holdfast_stage.trace import Process, Trace
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def file(self, name: str, data: bytes) -> str:
+        (self.folder / name).write_bytes(data)
+        return str(self.folder / name)
+
+
+class Variables(InFolder):
+    def test_every_usual_way_to_save_them_gives_the_same(self) -> None:
+        text = "# settings\nexport A='x y'\n\nB = \"é\\\"\"  # why\nC=a#b=c\nD=\n"
+        for data in (text.encode(), text.replace("\n", "\r\n").encode("utf-8-sig"), text.encode("utf-16")):
+            self.assertEqual(read_variables(self.file("env", data)), {"A": "x y", "B": 'é"', "C": "a#b=c", "D": ""})
+
+    def test_a_wrong_line_is_named(self) -> None:
+        for line in (b"B: 2", b"B='open", b"2B=1"):
+            self.assertRaisesRegex(CannotTest, "env:2: ", read_variables, self.file("env", b"A=1\n" + line))
+
+
+class Clients(InFolder):
+    def test_names_are_found_in_every_usual_spelling(self) -> None:
+        for line in ("pg_dump -vFc -h far -Ume -f out shop", "pg_dump --host far --username=me --dbname shop",
+                     "psql postgres://me:pw@far/shop", "mysqldump -h far -ume -p --compress shop orders",
+                     "mariadb-dump --host=far --user me -B shop", "mongodump -h=rs/far -u me -d shop"):
+            program, *arguments = line.split()
+            trace = Trace(str(self.folder / "trace"))
+            trace.processes = [Process(0, program, arguments)]
+            [request] = clients.requests_of(clients.family_of(program), trace)
+            self.assertEqual((request.host, request.user, request.databases), ("far", "me", ["shop"]), line)
+
+
+class Lines(InFolder):
+    def test_a_call_is_found_through_a_variable_and_not_in_a_message(self) -> None:
+        script = self.file("a.sh", b'# pg_dump\nD=$(which pg_dump)\necho "pg_dump runs"\n$D \\\n shop |\n gzip >a\n$D -s shop >b\n')
+        self.assertEqual(source.locate("gzip", [], [script]), (script, 4))
+        self.assertEqual(source.locate("pg_dump", ["-s", "shop"], [script]), (script, 7))
+
+    def test_of_two_equal_lines_neither_is_named(self) -> None:
+        script = self.file("a.sh", b"gzip $a\ngzip $b\n")
+        self.assertEqual(source.locate("gzip", ["x"], [script]), (script, 0))
+
+
+class RestoreScript(InFolder):
+    def test_a_pattern_fits_other_nights_and_no_other_database(self) -> None:
+        pattern = restore_script.pattern_of("daily/db1_2023-03-08_Wednesday.gz", ["db1", "db2"])
+        names = ["weekly/db1_week.10.2023-03-11.gz", "daily/db1_2024-04-12_Friday.gz", "daily/db2_2023-03-08_Wednesday.gz"]
+        self.assertEqual(fnmatch.filter(names, pattern), names[:2])
+
+    def test_it_takes_the_newest_complete_backup_through_all_layers(self) -> None:
+        for name in ("stage", "it's saved"):
+            (self.folder / name).mkdir()
+        files = {}
+        for night, ending in enumerate(("COMMIT;", "COMMIT;", ""), 1):
+            dump = gzip.compress(f"BEGIN TRANSACTION; CREATE TABLE t (n); INSERT INTO t VALUES ({night}); {ending}".encode())
+            path = f"{self.folder}/it's saved/{night}.tar.gz"
+            with tarfile.open(path, "w:gz") as archive:
+                archive.add(self.file("dump", dump), f"night-{night}/dump")
+            os.utime(path, (night, night))
+            files[path] = night * 10**9
+        first, second, _ = files.items()
+        stage = Stage(system="sqlite", data_file=str(self.folder / "new.db"), first_files=dict([first]), folders=[str(self.folder)])
+        restore_script.write(stage, dict([first, second]), str(self.folder))
+        for variables, night in (({}, 2), ({"NOT_AFTER": "1"}, 1)):
+            subprocess.run(["bash", "-c", stage.restore_script], env=os.environ | variables, check=True, capture_output=True)
+            self.assertEqual(int(subprocess.check_output(["sqlite3", stage.data_file, "SELECT n FROM t"])), night)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,266 @@
+#!/usr/bin/python3
+"""Property: `holdfast try` runs a script as it is, names each mistake with its line, and its remedy makes the finding go.
+
+Usage: try_test.py HOLDFAST [TEST...], as root. The scripts know nothing of Holdfast.
+"""
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import xml.etree.ElementTree as xml
+from pathlib import Path
+
+from verdicts import DISK, NETWORK, SANDBOX, SKIPPED, need_abilities, need_system, status_of
+
+HOLDFAST = Path(sys.argv.pop(1)).resolve()
+SYSTEMS = Path(__file__).resolve().parents[2] / "build/systems"
+HIDDEN_DUMP = "A failed dump is reported as a success."
+SQLITE = "sqlite3 /srv/notes/notes.db"
+DATED = "/srv/saved/$(date +%F)"
+
+
+class InFolder(unittest.TestCase):
+    system, user = "sqlite", "root"
+
+    def setUp(self) -> None:
+        programs = [f"--programs={SYSTEMS / self.system}"] * (SYSTEMS / self.system).is_dir()
+        need_system(str(HOLDFAST), self.system, *programs)
+        need_abilities(str(HOLDFAST), SANDBOX, NETWORK, DISK, "holdfast try")
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        top.chmod(0o755)
+        self.folder, self.out, self.holdfast = top / "my scripts", top / "my scripts/holdfast-out", HOLDFAST
+        self.folder.mkdir()
+        shutil.chown(self.folder, self.user, "nogroup")
+        if self.user != "root":  # The build may lie where this user can't read.
+            shutil.copytree(HOLDFAST.parent, top / "bin", ignore=shutil.ignore_patterns("CMakeFiles", "*_test", "*.a", "*-server"))
+            self.holdfast = top / "bin/holdfast"
+
+    def write(self, *lines: str, name: str = "backup.sh", shell: str = "bash") -> None:
+        """The first of the lines is line 2."""
+        (self.folder / name).write_text("\n".join([f"#!/bin/{shell}", *lines, ""]))
+        (self.folder / name).chmod(0o755)
+
+    def start(self, *words: str) -> "subprocess.Popen[str]":
+        own = {} if self.user == "root" else {"PATH": "/usr/bin:/bin", "HOME": str(self.folder)}
+        return subprocess.Popen([str(self.holdfast), *words], cwd=self.folder, env=os.environ | own | {"GITHUB_ACTIONS": "true"},
+                                user=self.user, group="nogroup", extra_groups=[], text=True, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT)
+
+    def call(self, status: int, *words: str) -> str:
+        with self.start(*words) as process:
+            output = process.communicate()[0]
+        self.assertEqual(process.returncode, status, output)
+        return output
+
+    def find(self, line: int, title: str, remedy: str, *flags: str, name: str = "backup.sh") -> str:
+        """Interrupts the run as soon as it has printed this mistake."""
+        output = ""
+        with self.start("try", *flags, "backup.sh") as process:
+            for printed in process.stdout or ():
+                output += printed
+                if printed == f"found {name}:{line}  {title}\n":
+                    process.send_signal(signal.SIGINT)
+        self.assertEqual(process.returncode, 1, output)
+        mistakes = json.loads((self.out / "campaign.json").read_text())["script"]["mistakes"]
+        remedies = [one["remedy"] for one in mistakes if (one["file"], one["line"], one["title"]) == (name, line, title)]
+        self.assertIn(remedy, "".join(remedies), output)
+        return output
+
+    def mend(self, *changes: tuple[str, str], name: str = "backup.sh") -> None:
+        """Applies a remedy, and sees every finding go."""
+        for old, new in changes:
+            text = (self.folder / name).read_text()
+            self.assertIn(old, text)
+            (self.folder / name).write_text(text.replace(old, new))
+        findings = sorted(self.out.glob("f*/*/verdict.json"))
+        self.assertTrue(findings)
+        for finding in findings:
+            self.call(0, "replay", str(finding.parent))
+
+
+class Sqlite(InFolder):
+    def test_a_script_that_mails_its_failures_passes_and_changes_no_file(self) -> None:
+        (self.folder / "saved").mkdir()
+        (self.folder / "saved/2020-01-01.db").write_text("a real backup")
+        os.utime(self.folder / "saved/2020-01-01.db", (1e9, 1e9))
+        self.write("PATH=/usr/bin:/bin", f'if {SQLITE} ".backup saved/new" && mv saved/new "saved/$(date +%F).db"; then',
+                   "  find saved -mtime +2 -delete", 'else echo failed | mail -s "backup of $(date)" root; rm -f saved/new*; fi', "exit 0")
+        output = self.call(0, "try", "backup.sh")
+        self.assertRegex(output, r"(?s)^backup.sh: no mistake found .*Stand-ins: mail.*restores of saved/\*\.db")
+        self.assertEqual(os.listdir(self.folder / "saved"), ["2020-01-01.db"])
+        self.assertFalse(os.path.lexists("/srv/notes") or os.path.lexists("/run/holdfast"))
+        self.assertTrue(os.access(self.out / "restore.sh", os.X_OK))
+
+    def test_a_copy_of_the_busy_file_is_named_in_every_output(self) -> None:
+        self.write(f"cp /srv/notes/notes.db {DATED}.db", shell="sh")
+        title = "The files of a running database are copied."
+        self.assertIn(f"::error file=backup.sh,line=2,title={title}::", self.find(2, title, ".backup"))
+        self.assertEqual([case.get("name") for case in xml.parse(self.out / "junit.xml").iter("testcase")], [f"backup.sh:2 {title}"])
+        self.assertIn("<h1>backup.sh: 1 mistake</h1>", (self.out / "report/index.html").read_text())
+        self.mend((f"cp /srv/notes/notes.db {DATED}.db", f'{SQLITE} ".backup {DATED}.db"'))
+
+    def test_deletion_by_age_goes_on_in_failed_nights(self) -> None:
+        deletion = "find /srv/saved -name '*.db' -ctime +90 -delete\n"
+        self.write("set -e", f'{deletion}{SQLITE} ".backup {DATED}.db"')
+        self.find(3, "Failed nights delete the last good backup.", "only after")
+        self.mend((deletion, ""), ('.db"\n', '.db"\n' + deletion))
+
+    def test_a_script_that_can_not_be_tested_is_no_finding(self) -> None:
+        for line, reason in ((f'{SQLITE} ".backup ${{TARGET:?}}/a.db"', "--env-file .*TARGET"),
+                             ("echo sqlite", "without touching the server"), ("echo hello", "runs no tool of a database"),
+                             (f"docker swarm init; {SQLITE} .dump >a", "stand-in for docker does not know the command swarm"),
+                             (f"{SQLITE} .dump | base64 >a", "recognises no backup .*--restore"),
+                             (f"{SQLITE} .dump | no-such-packer >a; true", "install no-such-packer")):
+            with self.subTest(line):
+                self.write(line)
+                self.assertRegex(self.call(2, "try", "backup.sh"), f"^holdfast: .*{reason}.*\n$")
+                self.assertEqual(os.listdir(self.folder), ["backup.sh"])
+
+
+class OrdinaryUser(InFolder):
+    system, user = "postgres", "nobody"
+
+    def test_a_pipe_hides_a_failed_dump_of_another_host(self) -> None:
+        self.write("set -e", "export PGPASSWORD=made-up-4711", "pg_dump -h db.internal -p 5433 -U saver my-shop |", f"  gzip >{DATED}.gz")
+        self.assertRegex(self.find(4, HIDDEN_DUMP, "`set -o pipefail`."), "database my-shop, user saver")
+        public = [file for file in self.out.rglob("*") if file.is_file() and file.name != "stage.json"]
+        self.assertEqual([file for file in public if b"made-up-4711" in file.read_bytes()], [])
+        self.mend(("set -e", "set -e -o pipefail"))
+
+
+class RemediesOfShells(InFolder):
+    def test_a_failure_is_not_tested(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db"', "curl -fsS https://hooks.example.org/done")
+        self.find(2, HIDDEN_DUMP, "|| exit 1")
+        self.mend(('.db"', '.db" || exit 1'))
+
+    def test_a_failure_is_only_printed(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db"', "if [ $? != 0 ]; then echo failed; fi")
+        self.find(2, HIDDEN_DUMP, "branch for the failure")
+        self.mend(("echo failed", "echo failed; exit 1"))
+
+    def test_a_job_fails(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
+        self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
+        self.mend(("wait", "wait $! || exit 1"))
+
+    def test_a_dump_lacks_the_version(self) -> None:
+        self.write(f"{SQLITE} .dump >{DATED}.db")
+        self.find(2, "`.dump` does not save user_version and application_id.", ".backup")
+        self.write(f'{SQLITE} ".backup {DATED}.db"')
+        self.call(0, "try", "backup.sh")
+
+    def test_a_loop_says_the_same_after_a_failure(self) -> None:
+        self.write("while true; do", f'  {SQLITE} ".backup {DATED}.db"', "  echo saved; sleep 1d", "done")
+        self.assertIn("One turn of its loop is a night", self.find(3, HIDDEN_DUMP, "|| exit 1"))
+        self.mend(('.db"', '.db" || exit 1'))
+
+
+class Uploads(InFolder):
+    def test_an_upload_of_each_client_fails(self) -> None:
+        need_abilities(str(HOLDFAST), "scripts that upload to S3")
+        for upload in ("aws s3 cp $f s3://saved/", "s3cmd put $f s3://saved/", "rclone copy $f far-away:saved", "mc cp $f far/saved/"):
+            with self.subTest(upload):
+                self.write("f=/tmp/$(date +%F).db", f'{SQLITE} ".backup $f" || exit 1', upload, "rm $f")
+                self.find(4, "A failed upload is reported as a success.", "|| exit 1")
+                self.mend((upload, upload + " || exit 1"))
+
+
+class Postgres(InFolder):
+    system = "postgres"
+
+    def test_a_terminal(self) -> None:
+        self.write(f"docker exec -t wiki-db pg_dump -Fc wiki >{DATED}")
+        self.find(2, "A terminal damages the dump.", "Leave out `-t`")
+        self.mend((" -t", ""))
+
+    def test_a_known_defect_of_the_tool(self) -> None:
+        self.write("set -e", f"pg_dump -Fc shop >{DATED}", "echo done")
+        self.find(3, "The backup meets a known defect of its tool.", "pg_restore -f /dev/null")
+        self.mend(("echo done", f"pg_restore -f /dev/null {DATED} || exit 1"))
+
+    def test_a_pipe_in_a_pod(self) -> None:
+        self.write("set -eo pipefail", f"kubectl -n shop exec db-0 -- sh -c 'pg_dump $POSTGRES_DB | gzip' >{DATED}")
+        self.find(3, HIDDEN_DUMP, "`bash -o pipefail -c`.")
+        self.mend((" sh -c", " bash -o pipefail -c"))
+
+    def test_one_name_for_all_nights(self) -> None:
+        self.write("ssh db.example.org pg_dump shop >/srv/shop.sql")
+        self.find(2, "A failed night spoils the last good backup.", "temporary name")
+        self.mend((">/srv/shop.sql", ">/srv/new && mv /srv/new /srv/shop.sql"))
+
+    def test_options_that_leave_something_out(self) -> None:
+        for option, title in (("--no-owner", "Owners are not saved."), ("-T", "A part of the database is not saved.")):
+            with self.subTest(option):
+                words = option + " kv" * (option == "-T")
+                self.write(f"su - postgres -c 'pg_dump {words} shop' >{DATED}")
+                self.find(2, title, f"Leave out `{option}`")
+                self.mend((words, ""))
+
+    def test_a_loop_that_skips_a_database(self) -> None:
+        self.write("""for db in $(psql -Atc "SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" | head -n -1); do""",
+                   f"  pg_dump -Fd -f {DATED}-$db $db || exit 1", "done")
+        self.assertIn("in the database webshop is missing", self.find(3, "The backup does not bring the database back.", ""))
+
+    def test_a_copy_of_a_running_server(self) -> None:
+        self.write("set -e", f"tar -C /var/lib/postgresql -cf {DATED}.tar . || [ $? = 1 ]")
+        self.find(3, "The files of a running database are copied.", "Stop the server")
+        self.mend(("set -e", "set -e; service postgresql stop; trap 'service postgresql start' EXIT"))
+
+    def test_a_restore_that_goes_on_after_errors(self) -> None:
+        self.write("pg_dump shop >/srv/new && mv /srv/new /srv/shop.sql")
+        self.write("psql -qf /srv/shop.sql shop", name="restore.sh")
+        self.find(2, "A failed restore is reported as a success.", "ON_ERROR_STOP", "--restore=restore.sh", name="restore.sh")
+        self.mend(("psql", "psql -v ON_ERROR_STOP=1"), name="restore.sh")
+
+
+class Mariadb(InFolder):
+    system = "mariadb"
+
+    def test_one_mistake_does_not_hide_another(self) -> None:
+        self.write("mysqldump --defaults-extra-file=<(printf '[client]\\npassword=\"made up\"\\n') -h db -u crm --single-transaction \\",
+                   f"  my-crm | gzip >{DATED}")
+        self.assertIn("Add `--routines --events`", self.find(2, HIDDEN_DUMP, "pipefail"))
+        self.mend(("my-crm", "--routines --events my-crm"), ("mysqldump", "set -o pipefail; mysqldump"))
+
+    def test_a_dump_without_a_snapshot(self) -> None:
+        self.write(f"mysqldump -uroot -pmade-up -RE --skip-lock-tables crm >{DATED}")
+        self.find(2, "The backup is not of one moment.", "--single-transaction")
+        self.mend(("-RE", "-RE --single-transaction"))
+
+
+class Mysql(Mariadb):
+    system = "mysql"
+
+    def start(self, *words: str) -> "subprocess.Popen[str]":
+        return super().start(*words, f"--programs={SYSTEMS / self.system}")
+
+
+class Redis(InFolder):
+    system = "redis"
+
+    def test_a_copy_overtakes_the_save(self) -> None:
+        self.write("set -e", "redis-cli -h cache -a made-up BGSAVE", f"docker cp cache:/data/dump.rdb {DATED}")
+        self.find(4, "The file is copied before Redis has saved it.", "Run `SAVE`")
+        self.mend(("BGSAVE", "SAVE"))
+
+
+class Mongodb(InFolder):
+    system = "mongodb"
+
+    def test_a_dump_without_the_oplog(self) -> None:
+        self.write(f"mongodump --uri='mongodb://saver:made-up@db:27018/?replicaSet=rs0' --gzip --archive={DATED}")
+        self.find(2, "The backup is not of one moment.", "--oplog")
+        self.write(f"mongodump --uri='mongodb://saver:made-up@db:27018/?replicaSet=rs0' --oplog --gzip --archive={DATED}")
+        self.call(0, "try", "backup.sh")
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("this test needs root")
+        sys.exit(SKIPPED)
+    sys.exit(status_of(unittest.main(verbosity=2, exit=False).result))
