@@ -143,6 +143,11 @@ class RemediesOfShells(InFolder):
         self.find(2, HIDDEN_DUMP, "branch for the failure")
         self.mend(("echo failed", "echo failed; exit 1"))
 
+    def test_only_one_program_of_a_pipe_is_tested(self) -> None:
+        self.write(f'{SQLITE} ".backup /tmp/copy" || exit 1', f"cat /tmp/copy | gzip >{DATED}", "[ ${PIPESTATUS[0]} = 0 ] || exit 1")
+        self.find(3, "A failed step is reported as a success.", "Use `set -o pipefail`, test `$?`.")
+        self.mend(("${PIPESTATUS[0]}", "$?"), ("cat", "set -o pipefail; cat"))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")

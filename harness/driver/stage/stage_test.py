@@ -77,8 +77,8 @@ class RestoreScript(InFolder):
         first, second, _ = files.items()
         stage = Stage(system="sqlite", data_file=str(self.folder / "new.db"), first_files=dict([first]), folders=[str(self.folder)])
         restore_script.write(stage, dict([first, second]), str(self.folder))
-        for variables, night in (({}, 2), ({"NOT_AFTER": "1"}, 1)):
-            subprocess.run(["bash", "-c", stage.restore_script], env=os.environ | variables, check=True, capture_output=True)
+        for end, night in (("", 2), ("1", 1)):
+            subprocess.run(["bash", "-c", stage.restore_script], env=os.environ | {"NOT_AFTER": end}, check=True, capture_output=True)
             self.assertEqual(int(subprocess.check_output(["sqlite3", stage.data_file, "SELECT n FROM t"])), night)
 
 

@@ -15,12 +15,13 @@ PROGRAMS = {
 DUMPS = re.compile(r"pg_dump|(mysql|mariadb-)[dp]ump|mongo(dump|export)")
 SYSTEM_DATABASES = {"postgres": ("postgres", "template0", "template1"), "mongodb": ("admin", "config", "local"),
                     "mariadb": ("mysql", "sys", "information_schema", "performance_schema")}
+REDIS_PASSWORDS = ("REDISCLI_AUTH", "VALKEYCLI_AUTH")
 # The short options that take a value, by program or by family. MySQL's -p takes one only if nothing stands between.
 SHORT_WITH_VALUE = {"psql": "cdfvLoFPRThpU", "pg_dump": "fFjZeEnNStTdhpU", "pg_dumpall": "fESdhlpU", "pg_restore": "dfFIjLnNPStThpU",
                     "pg_basebackup": "DFirtTXZclSdhpsU", "postgres": "dhpUtjDElOT", "mysql": "DehPSu", "mariadb": "DehPSu",
                     "dump of mariadb": "hPSurTw", "mongodb": "hupdcqoj", "redis": "hpsaurind"}
 LONG_WITH_VALUE = re.compile(
-    r"host|port|user(name)?|pass|socket|db(name)?|database|uri|authentication\w+|file|format|jobs|compress|command|execute|role|out|rdb|"
+    r"host|port|user(name)?|pass|socket|db(name)?|database|uri|authentication\w+|file|format|jobs|command|execute|role|out|rdb|"
     r"(exclude-|ignore-)?(schema|table|database)(-data)?|encoding|result-file|protocol|default-character-set|max.allowed.packet|where|"
     r"section|lock-wait-timeout|set|variable|owner|template|pgdata|checkpoint|wal-method|label|target-dir|collection|eval")
 
@@ -53,12 +54,12 @@ def split_options(program: str, arguments: list[str]) -> tuple[dict[str, str], l
     """Returns the options without their dashes, and the other words."""
     family = family_of(program)
     is_mysql = family == "mariadb"
-    valued = SHORT_WITH_VALUE.get(program) or SHORT_WITH_VALUE.get("dump of mariadb" if is_mysql else family, "")
+    valued = SHORT_WITH_VALUE.get(program if program in SHORT_WITH_VALUE else "dump of mariadb" if is_mysql else family, "")
     options, others, words = {}, [], iter(arguments)
     for word in words:
         if word.startswith("--"):
             name, sign, value = word[2:].partition("=")
-            takes_next = (name, family) == ("password", "mongodb") or (LONG_WITH_VALUE.fullmatch(name) and not (is_mysql and name == "compress"))
+            takes_next = {"password": family == "mongodb", "compress": not is_mysql}.get(name, bool(LONG_WITH_VALUE.fullmatch(name)))
             options[name] = next(words, "") if takes_next and not sign else value
         elif word.startswith("-"):
             for end, letter in enumerate(word[1:], 2):
@@ -115,11 +116,13 @@ def _of_mariadb(process: Process, options: dict[str, str], words: list[str], tra
     values = process.environment | {name: value for name, _, value in in_files} | options
     if DUMPS.fullmatch(process.program):
         databases = words if {"B", "databases", "database"} & set(options) else words[:1]
+        takes_all = "A" in options or "all-databases" in options
     else:
         databases = [_first(options, "D"), *words[:process.program in ("mysql", "mariadb", "mysqlcheck")]]
+        takes_all = "backup" in process.program
     return Request(_first(values, "h", "host", "MYSQL_HOST"), _first(values, "P", "port"), _first(values, "u", "user") or "root",
                    [_first(values, "p", "password", "MYSQL_PWD")], [options.get("database", ""), *databases],
-                   takes_all="backup" in process.program or bool(DUMPS.fullmatch(process.program) and {"A", "all-databases"} & set(options)))
+                   takes_all=takes_all)
 
 
 def _of_mongodb(process: Process, options: dict[str, str], words: list[str]) -> Request:
@@ -135,7 +138,7 @@ def _of_mongodb(process: Process, options: dict[str, str], words: list[str]) -> 
 def _of_redis(process: Process, options: dict[str, str], trace: Trace) -> Request:
     typed = re.findall(r"(?im)^auth (\S+)$", "\n".join(trace.short_writes))
     request = Request(_first(options, "h"), _first(options, "p"), _first(options, "user") or "default",
-                      [_first(options, "a", "pass"), *typed, *(process.environment.get(f"{name}CLI_AUTH", "") for name in ("REDIS", "VALKEY"))])
+                      [_first(options, "a", "pass"), *typed, *(process.environment.get(name, "") for name in REDIS_PASSWORDS)])
     _take_url(request, _first(options, "u"))
     request.databases, request.login_database = [], ""
     return request

@@ -11,6 +11,7 @@ from pathlib import Path
 from holdfast_stage import clients, installed, layout, source
 from holdfast_stage.stage import PROGRAMS, CannotTest, Stage
 
+VARIABLE = re.compile(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", re.ASCII)
 SECRET_NAME = re.compile(r"pass|secret|token|key|(?<=_)pwd?\b", re.IGNORECASE)
 
 
@@ -28,7 +29,7 @@ def read_variables(path: str) -> dict[str, str]:
         raise CannotTest(f"--env-file {path}: it is not UTF-8") from error
     variables = {}
     for number, line in enumerate(map(str.strip, re.split(r"\r\n?|\n", text)), 1):
-        found = re.fullmatch(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", line, re.ASCII)
+        found = VARIABLE.fullmatch(line)
         if found and "\0" not in line:
             variables[found[1]] = re.sub(r'\\(["\\$`])', r"\1", found[2] or "") or found[3] or found[4] or ""
         elif line and not line.startswith("#"):

@@ -9,12 +9,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from holdfast_stage import installed
-
 LAYERS_MAX = 5
 BYTES_READ = 32 << 20
 COMPRESSIONS = {b"\x1f\x8b": "gzip", b"\x28\xb5\x2f\xfd": "zstd", b"\xfd7zXZ": "xz", b"BZh": "bzip2", b"\x04\x22\x4d\x18": "lz4"}
-MAGICS = {b"PGDMP": "pg_restore", b"REDIS0": "rdb", b"VALKEY0": "rdb", b"SQLite format 3\0": "sqlite-file", b"\x6d\xe2\x99\x81": "mongo-archive"}
+EXTRACTIONS = {"untar": 'tar -xf "$0" -C "$1"', "unzip_all": 'unzip -qP "" "$0" -d "$1"', "unstream": 'mbstream -x -C "$1" <"$0"'}
+MAGICS = {b"PGDMP": "pg_restore", b"REDIS0": "rdb", b"VALKEY0": "rdb", b"SQLite format 3\0": "sqlite-file",
+          b"\x6d\xe2\x99\x81": "mongo-archive"}
 # A backup that is a folder is known by one of its files.
 MARKERS = {r"toc\.dat": "pg-folder", "pg_control": "pg-files", "ibdata1": "mysql-files",
            r"(sample_orders|stock_\d+)\.bson(\.gz)?": "mongo-folder"}
@@ -53,19 +53,23 @@ def contents_of(path: Path, scratch: str, steps: tuple[tuple[str, ...], ...] = (
         yield from inner or ([] if is_sound else [Content("damaged", [*steps, ("through", tool)])])
     elif archive and not head.startswith(b"toc.dat"):
         folder = Path(tempfile.mkdtemp(dir=scratch))
-        _succeeds({"untar": 'tar -xf "$0" -C "$1"', "unzip_all": 'unzip -qP "" "$0" -d "$1"', "unstream": 'mbstream -x -C "$1" <"$0"'}[archive],
-                  path, folder)
+        _succeeds(EXTRACTIONS[archive], path, folder)
         for member in sorted(folder.rglob("*")):
             if member.is_file() and not member.is_symlink():
                 yield from contents_of(member, scratch, (*steps, (archive,), ("member", str(member.relative_to(folder)))))
-    elif name := ("pg_restore" if archive else next((name for magic, name in MAGICS.items() if head.startswith(magic)), None)
-                  or next((name for name, pattern in SQL.items() if b"\0" not in head[:200] and re.search(pattern, head)), None)):
+    elif name := "pg_restore" if archive else _format_of(head):
         with path.open("rb") as file:
             yield _of_file(name, file.read(BYTES_READ), list(steps))
 
 
+def _format_of(head: bytes) -> str:
+    by_magic = [name for magic, name in MAGICS.items() if head.startswith(magic)]
+    by_text = [name for name, pattern in SQL.items() if b"\0" not in head[:200] and re.search(pattern, head)]
+    return [*by_magic, *by_text, ""][0]
+
+
 def _succeeds(command: str, source: Path, target: Path) -> bool:
-    return subprocess.run([installed.find("sh"), "-c", command, source, target], stdin=subprocess.DEVNULL, capture_output=True,
+    return subprocess.run(["sh", "-c", command, source, target], stdin=subprocess.DEVNULL, capture_output=True,
                           check=False).returncode == 0
 
 

@@ -10,6 +10,11 @@ from holdfast_stage.stage import Stage, distinct
 DATA_FILE = re.compile(r"\.(db3?|s3db|sqlite3?|rdb)$")
 # The PATH of every script has one of these.
 PROGRAM_FOLDERS = ["/usr/bin", "/usr/sbin", "/usr/local/bin", "/usr/local/sbin"]
+# Each file of stand_ins/, with the programs for which it stands.
+STAND_INS = {
+    "container": "docker docker-compose podman", "kubectl": "kubectl", "service": "systemctl service pg_ctlcluster",
+    "remote": "ssh scp", "message": "mail mailx s-nail mutt sendmail ssmtp msmtp logger systemd-cat curl wget",
+    "s3": "aws s3cmd rclone mc", "sleep": "sleep", "host": "mountpoint pgrep pidof"}
 BACKUP_PLACES = ["/srv", "/opt", "/mnt", "/media", "/home", "/var/lib"]
 PORTS = {"postgres": 5432, "mariadb": 3306, "mongodb": 27017, "redis": 6379}
 SOCKETS = {"postgres": "/run/postgresql/.s.PGSQL.5432", "mariadb": "/run/mysqld/mysqld.sock", "redis": "/run/redis/redis-server.sock"}
@@ -42,5 +47,5 @@ def complete(stage: Stage) -> None:
     mounts = _mounts(stage)
     stage.mounts = [{"source": source, "target": target, "only_in_backups": stage.system == "sqlite"} for source, target in mounts]
     made = [*stage.files, *stage.program_paths, *stage.sockets, *(target for _, target in mounts)]
-    folders = [*PROGRAM_FOLDERS, "/etc/init.d", *BACKUP_PLACES, *stage.folders, *map(os.path.dirname, made)]
-    stage.opened = distinct(map(os.path.realpath, folders))
+    folders = [*PROGRAM_FOLDERS, "/etc/init.d", *BACKUP_PLACES, *stage.folders, *(os.path.dirname(path) for path in made)]
+    stage.opened = distinct(os.path.realpath(folder) for folder in folders)

@@ -19,11 +19,6 @@ from holdfast_stage import installed, layout, source, trace
 from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, CannotTest, Stage
 
 MS_BIND = 4096
-# Each file of stand_ins/, with the programs for which it stands.
-STAND_INS = {
-    "container": "docker docker-compose podman", "kubectl": "kubectl", "service": "systemctl service pg_ctlcluster",
-    "remote": "ssh scp", "message": "mail mailx s-nail mutt sendmail ssmtp msmtp logger systemd-cat curl wget",
-    "s3": "aws s3cmd rclone mc", "sleep": "sleep", "host": "mountpoint pgrep pidof"}
 SERVICES = ("postgresql", "mysql", "mysqld", "mariadb", "mongod", "mongodb", "redis", "redis-server", "valkey")
 OF_DATABASES = re.compile(r"pg_.*|psql|\w+db|mysql.*|maria.*|mbstream|mongo.*|redis-.*|valkey-.*|sqlite3")
 # Every connection seems to come from the server's own machine.
@@ -115,7 +110,7 @@ def _place_programs(stage: Stage) -> None:
             _mount(real, str(kept))
         elif real != "/":
             kept.symlink_to(real)
-    for file, names in STAND_INS.items():
+    for file, names in layout.STAND_INS.items():
         for name in names.split() + ["su"] * (file == "host" and os.geteuid() == 0):
             _link(f"{PROGRAMS}/bin/{name}", f"{PROGRAMS}/{file}")
     programs = {path.name: str(path) for path in Path(PROGRAMS, "bin").iterdir()}
@@ -126,8 +121,9 @@ def _place_programs(stage: Stage) -> None:
             if folder == "/usr/bin" or os.path.lexists(f"{folder}/{name}") or name in ("sendmail", "service"):
                 _link(f"{folder}/{name}", target)
     for path in stage.program_paths:
-        if target := programs.get(os.path.basename(path)) or installed.find(os.path.basename(path)):
-            _link(path, target) if not os.path.exists(path) else None
+        target = programs.get(os.path.basename(path)) or installed.find(os.path.basename(path))
+        if target and not os.path.exists(path):
+            _link(path, target)
     for name in SERVICES:
         _link(f"/etc/init.d/{name}", PROGRAMS + "/service")
 
@@ -151,9 +147,8 @@ def _place_files(stage: Stage) -> None:
         if not target.exists():
             target.touch()
     # These accounts are other names of the present user.
-    accounts = [*stage.accounts, "mysql", "postgres"]
     _append("/etc/passwd", [f"{name}:x:{os.geteuid()}:{os.getegid()}::/tmp:/bin/bash" for name in stage.accounts])
-    _append("/etc/group", [f"{name}:x:{os.getegid()}:" for name in accounts])
+    _append("/etc/group", [f"{name}:x:{os.getegid()}:" for name in stage.accounts])
     with contextlib.suppress(OSError):  # Without terminals, the stand-in for `docker exec -t` says so.
         os.mkdir("/dev/pts")
         _mount("devpts", "/dev/pts", b"devpts", b"newinstance,ptmxmode=666")

@@ -22,7 +22,7 @@ LONG_SLEEPS_OF_LOOP = 3
 
 
 def _is_shell(stage: Stage, process: Process) -> bool:
-    return process.program in (*SHELLS, *map(os.path.basename, stage.sources), *map(os.path.basename, stage.restore.split()[:1]))
+    return process.program in (*SHELLS, *(os.path.basename(path) for path in (*stage.sources, *stage.restore.split()[:1])))
 
 
 def _target_of_copy(process: Process) -> str:
@@ -33,8 +33,9 @@ def _target_of_copy(process: Process) -> str:
 def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
     """Finds where the script looks for the files of the database."""
     if pattern := layout.OTHER_DATA_FOLDERS.get(stage.family):
-        add(stage.data_folders, (found[0] for one in trace.accesses if one.error and (_is_shell(stage, one.process) or one.process.program in READERS)
-                                 and (found := re.match(pattern, one.path)) and found[0] != layout.data_folder(stage)))
+        missed = [one.path for one in trace.accesses if one.error and (_is_shell(stage, one.process) or one.process.program in READERS)]
+        folders = {found[0] for path in missed if (found := re.match(pattern, path))}
+        add(stage.data_folders, sorted(folders - {layout.data_folder(stage)}))
     if stage.data_file or stage.family not in ("sqlite", "redis"):
         return
     made = set()

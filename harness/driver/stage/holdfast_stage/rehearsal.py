@@ -16,7 +16,10 @@ from holdfast_stage.trace import Trace
 ROUNDS_MAX = 8
 # So many failed nights outlast names of weekdays. A script that names a longer retention gets more, up to a month.
 FAILED_NIGHTS_MIN, RETENTION_MAX = 9, 31
-RETENTION = r"(?i)(?:keep|ret(?:ain|ention)|max|rotat|count|copies|days)\w*\W{1,4}(\d+)|(?:tail|head) (?:-n ?)?[-+](\d+)|(\d+) days?|NR ?> ?(\d+)|-g[te] (\d+)"
+RETENTION = (r"(?i)(?:keep|ret(?:ain|ention)|max|rotat|count|copies|days)\w*\W{1,4}(\d+)|(?:tail|head) (?:-n ?)?[-+](\d+)|"
+             r"(\d+) days?|NR ?> ?(\d+)|-g[te] (\d+)")
+COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
+UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
 MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)
 
 
@@ -97,7 +100,9 @@ def _machine_of(stage: Stage, with_server: bool = True) -> str:
 
 def _calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:
     """Bash tells the line of each call. For other shells it is looked up in the text."""
-    sources = [os.path.abspath(word) for word in re.findall(r"[^\s'\"]+", stage.restore) if source.text_of(word)] if restores else stage.sources
+    sources = stage.sources
+    if restores:
+        sources = [os.path.abspath(word) for word in re.findall(r"[^\s'\"]+", stage.restore) if source.text_of(word)]
     beside = os.path.dirname(stage.script)
     add(sources, (one.path for one in trace.accesses if one.call == "openat" and not one.error and not one.makes
                   and one.path.startswith((beside + "/", os.getcwd() + "/")) and re.search(r"\.(sh|bash|env|conf|config|cfg)$", one.path)))
@@ -107,14 +112,14 @@ def _calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:
             continue
         name, _, line = process.environment.get("HOLDFAST_LINE", "").rpartition(":")
         file = next((path for path in sources if os.path.basename(path) == os.path.basename(name)), "")
-        place = (file, source.first_line_of(file, int(line))) if file else source.locate(process.program, process.arguments, sources or [""])
+        place = (file, source.first_line_of(file, int(line))) if file else source.locate(process.program, process.arguments, sources)
         calls.append(Call(process.program, process.arguments, *place, restores))
     return calls
 
 
 def _refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -> CannotTest:
     errors = [line for line in trace.errors.splitlines() if line.strip() and not line.startswith("+")]
-    said = [line for line in (*run.output().splitlines(), *errors) if re.search(r"(?i)error|fatal|denied|fail|unknown|no such|not |usage", line)]
+    said = [line for line in (*run.output().splitlines(), *errors) if COMPLAINT.search(line)]
     last = (said[:1] or errors[-1:] or run.output().splitlines()[-1:] or [run.complaint * (not run.succeeded)])[0].strip()
     unset = source.unset_variables(source.code_of(stage.sources), os.environ | stage.environment)
     if missing := MISSING_PROGRAM.search(trace.errors):
@@ -138,14 +143,15 @@ def _has_touched_server(stage: Stage, run: Run, trace: Trace) -> bool:
 def _check_night(stage: Stage, run: Run, trace: Trace, has_backup: bool) -> None:
     when = " in its second night" if stage.next == "SECOND_NIGHT" else ""
     if not run.succeeded or MISSING_PROGRAM.search(trace.errors):
-        raise _refusal(stage, run, trace, f"fails{when} without any fault", "--env-file, --database and --system correct what Holdfast has assumed")
+        raise _refusal(stage, run, trace, f"fails{when} without any fault",
+                       "--env-file, --database and --system correct what Holdfast has assumed")
     if not _has_touched_server(stage, run, trace):
-        raise _refusal(stage, run, trace, f"succeeds{when} without touching the server under test", "--system and --database name its database")
+        raise _refusal(stage, run, trace, f"succeeds{when} without touching the server under test", "--system and --database name it")
     if re.search(r"(?i)access denied|can't connect|unknown database|FATAL:|could not (connect|translate)|WRONGPASS|NOAUTH|auth\w* failed",
                  re.sub(r".*(template0|_schema).*", "", trace.errors)):
         raise _refusal(stage, run, trace, "exits with 0, but does not get into the server under test", "--env-file gives it a login")
     for process in trace.processes:
-        is_upload = process.program in stage.s3_clients and {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"} & set(process.arguments)
+        is_upload = process.program in stage.s3_clients and UPLOADING & set(process.arguments)
         if process.status and (is_upload or process.program == "scp"):
             raise _refusal(stage, run, trace, f"exits with 0, but its {process.program} fails without any fault")
     if not has_backup:

@@ -5,6 +5,7 @@ import fnmatch
 import os
 import re
 import shlex
+import string
 import tempfile
 from pathlib import Path
 from typing import NamedTuple
@@ -44,21 +45,25 @@ FUNCTIONS = {
     "untar": 'untar() { local to; to=$(mktemp -dp "$work") && tar -xf "$it" -C "$to" && it=$to; }',
     "unzip_all": 'unzip_all() { local to; to=$(mktemp -dp "$work") && unzip -q "$it" -d "$to" && it=$to; }',
     "unstream": 'unstream() { local to; to=$(mktemp -dp "$work") && mbstream -x -C "$to" <"$it" && it=$to; }',
-    "member": """member() { it=$(find "$it" -type f -path "$it/$1" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]; }""",
+    "member": """member() {
+  it=$(find "$it" -type f -path "$it/$1" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]
+}""",
     "ends_with": 'ends_with() { [[ $(tail -c 300 "$it") == *"$1"* ]]; }',
 }
 CHECKS = {"pg_restore": 'pg_restore -f /dev/null "$it"', "pg-folder": 'pg_restore -f /dev/null "${it%/*}"',
           "rdb": '@system-check-rdb "$it" >/dev/null', "sqlite-file": '[ -s "$it" ]'}
 # A dump with --clean drops what a new server lacks, and one of the whole server makes what a new server has.
 PSQL = r"""LC_ALL=C psql -Xq -o /dev/null -d @connected -f "$it" 2>"$work/errors"
-grep -nE '^(DROP|CREATE (ROLE|DATABASE)|ALTER .* DROP|SELECT pg_catalog.lo_unlink)' "$it" | sed 's/:.*/: ERROR/; s/^/:/' >"$work/harmless" || true
+grep -nE '^(DROP|CREATE (ROLE|DATABASE)|ALTER .* DROP|SELECT pg_catalog.lo_unlink)' "$it" |
+  sed 's/:.*/: ERROR/; s/^/:/' >"$work/harmless" || true
 if grep -vFf "$work/harmless" "$work/errors" | grep -E 'ERROR|error:' >&2; then exit 1; fi"""
 MONGORESTORE = "mongorestore --stopOnError --bypassDocumentValidation"
 LOADS = {
     "psql": PSQL, "pg_dumpall": PSQL,
     "pg_restore": 'pg_restore --exit-on-error -d @database "$it"', "pg-folder": 'pg_restore --exit-on-error -d @database "${it%/*}"',
     "pg-files": 'systemctl stop postgresql\nrm -rf @folder\ncp -a "${it%/global/*}" @folder\nmkdir -p @folder/pg_wal\n'
-                'for wal in "${backup%/*}"/pg_wal.tar* "$work"/*/{,*/}pg_wal.tar*; do [ ! -e "$wal" ] || tar -xf "$wal" -C @folder/pg_wal; done\n'
+                'for wal in "${backup%/*}"/pg_wal.tar* "$work"/*/{,*/}pg_wal.tar*; do\n'
+                '  [ ! -e "$wal" ] || tar -xf "$wal" -C @folder/pg_wal\ndone\n'
                 "chown -R postgres: @folder\nchmod 700 @folder\nsystemctl start postgresql",
     "mysql": '@client --binary-mode @connected <"$it"',
     "mysql-files": 'cp -a "${it%/*}" "$work/data"\nif grep -qs full-backuped "$work"/data/*_checkpoints; then\n'
@@ -70,6 +75,10 @@ LOADS = {
                    'for wal in "$it-wal" "${it%.*}"*wal; do [ ! -e "$wal" ] || cp "$wal" @file-wal; done',
     "sqlite-dump": 'rm -f @file{,-wal,-shm,-journal}\nsqlite3 -bail @file <"$it"', "damaged": "exit 1",
 }
+
+
+class Template(string.Template):
+    delimiter = "@"
 
 
 class Copy(NamedTuple):
@@ -88,12 +97,17 @@ def pattern_of(path: str, kept: list[str]) -> str:
     return re.sub(r"\*(?:[-_.:T ]{,2}\*)+", "*", "".join(part if part in kept else CHANGING.sub("*", part) for part in parts))
 
 
+def _kept_words(stage: Stage) -> list[str]:
+    tables = [f"stock_{number}" for number in range(len(stage.databases))]
+    return [*filter(CHANGING.search, stage.databases), *tables, "bz2", "lz4", "sqlite3", "ibdata1"]
+
+
 def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
     """Returns a folder as a word of the shell, and a pattern below it that both nights have met."""
     own = re.match(re.escape(work_directory) + r"/(stage-buckets|repository/[^/]*)", path)
-    bases = [own[0]] if own else [folder for folder in ("", os.getcwd(), os.path.dirname(os.getcwd()), *stage.folders) if path.startswith(folder + "/")]
-    base = max(bases, key=len)
-    kept = [*(name for name in stage.databases if re.search(r"\d", name) or CHANGING.search(name)), *re.findall(r"stock_\d+|bz2|lz4|sqlite3|ibdata1", path)]
+    fixed_folders = ("", os.getcwd(), os.path.dirname(os.getcwd()), *stage.folders)
+    base = own[0] if own else max((folder for folder in fixed_folders if path.startswith(folder + "/")), key=len)
+    kept = _kept_words(stage)
     pattern = pattern_of(path[len(base) + 1:], kept)
     if not own and not fnmatch.filter(stage.first_files, f"*/{pattern}"):
         words = set(re.findall(r"[^\W_]+", " ".join(stage.first_files)))
@@ -106,15 +120,16 @@ def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
 
 def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Copy]:
     """Returns what the second night has written, the best first: a copy on another machine is the one that counts in the end."""
-    sent = [word.partition(":")[2] for call in stage.calls if call.program in ("scp", "rsync") for word in call.arguments[-1:] if ":/" in word]
+    targets = [word for call in stage.calls if call.program in ("scp", "rsync") for word in call.arguments[-1:] if ":/" in word]
+    remote = (work_directory + "/stage-buckets", *(word.partition(":")[2] for word in targets))
     first_end = max(stage.first_files.values())
     new = [path for path, changed in files.items() if changed != stage.first_files.get(path)]
-    copies = []
+    copies: list[Copy] = []
     with tempfile.TemporaryDirectory(dir=work_directory + "/stage") as scratch:
         # A file of the first night may have been moved or copied. A script that writes nothing new still has its first backup.
         for paths in ([path for path in new if os.stat(path).st_mtime_ns > first_end], new, list(files)):
             for path in [] if copies else paths:
-                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith((work_directory + "/stage-b", *sent)))
+                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote))
                            for content in contents_of(Path(path), scratch)]
     return sorted(copies, reverse=True, key=lambda one: (
         one.content.format != "damaged", one.content.has_rows, one.content.has_schema, one.is_remote,
@@ -139,7 +154,7 @@ def _chosen(stage: Stage, copies: list[Copy]) -> list[Copy]:
 
 def _lines(stage: Stage, number: int, copy: Copy) -> str:
     content = copy.content
-    kept = [*stage.databases, "ibdata1", *(f"stock_{i}" for i in range(len(stage.databases)))]
+    kept = _kept_words(stage)
     steps = [shlex.join((name, pattern_of(words[0], kept)) if name == "member" else (name, *words)) for name, *words in content.steps]
     database = shlex.quote(stage.databases[min(content.databases or [0])])
     is_of_server = content.creates_database or content.format == "pg_dumpall"
@@ -149,7 +164,7 @@ def _lines(stage: Stage, number: int, copy: Copy) -> str:
              "file": shlex.quote(stage.data_file or layout.data_folder(stage) + ("/database" if stage.system == "sqlite" else "/dump.rdb")),
              "options": " --oplogReplay" * content.has_oplog + " --gzip" * content.is_gzipped + f" --db={database}" * is_one_folder,
              "dump": "${it%/*}" if is_one_folder else "${it%/*/*}"}
-    check, load = (re.sub(r"@([a-z]+)", lambda name: words[name[1]], text) for text in (CHECKS.get(content.format, ""), LOADS[content.format]))
+    check, load = (Template(text).substitute(words) for text in (CHECKS.get(content.format, ""), LOADS[content.format]))
     return (f"\nopen_{number}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
             f"newest {copy.folder} {shlex.quote(copy.pattern)} open_{number}\n{load}\n")
 
@@ -166,12 +181,14 @@ def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
     chosen = _chosen(stage, copies)
     if not chosen:
         largest = max(files, key=os.path.getsize).replace(work_directory + "/stage-buckets", "s3:/")
-        raise CannotTest(f"Holdfast recognises no backup in {largest}, which may be encrypted; give the command that restores it with --restore")
+        raise CannotTest(f"Holdfast recognises no backup in {largest}, which may be encrypted; "
+                         "give the command that restores it with --restore")
     if "covers" not in stage.given and not chosen[-1].content.has_schema:
         stage.covers = "rows"
     stage.formats = distinct(copy.content.format for copy in chosen)
     stage.restored = distinct(map(_shown, chosen))
-    stage.not_restored = [one for one in distinct(_shown(copy) for copy in copies if copy.content.databases != frozenset()) if one not in stage.restored]
+    with_data = distinct(_shown(copy) for copy in copies if copy.content.databases != frozenset())
+    stage.not_restored = [one for one in with_data if one not in stage.restored]
     functions = [FUNCTIONS[name] + "\n" for name in distinct(step[0] for copy in chosen for step in copy.content.steps)]
     if any("$BUCKETS" in copy.folder for copy in chosen):
         functions.append(': "${BUCKETS:?must name a folder with a copy of each bucket, such as: aws s3 sync s3://NAME FOLDER/NAME}"\n')

@@ -12,7 +12,7 @@ from holdfast_stage.trace import Trace
 HINTS = {"postgres": r"postgres|pgsql|PGDATA|\bpg_", "mariadb": "mysql|maria", "mongodb": "mongo", "redis": r"redis|valkey|\.rdb\b",
          "sqlite": r"sqlite|\.db3?\b"}
 ONLY_OF_MYSQL = r"--set-gtid-purged|--column-statistics|--source-data|--ssl-mode|--login-path|mysqlpump"
-LISTS_DATABASES = re.compile(r"show\s+(databases|schemas)|schemata|\bdatname\b|listDatabases|psql.* (-\w*l|--list)|mysqlshow", re.IGNORECASE)
+LISTS_DATABASES = re.compile(r"(?i)show\s+(databases|schemas)|schemata|\bdatname\b|listDatabases|psql.* (-\w*l|--list)|mysqlshow")
 UNKNOWN_HOST = r"""(?:translate host name "|[Uu]nknown (?:MySQL )?server host '|dial tcp: lookup )([\w.-]+)"""
 NOT_OF_DATABASES = (0, 22, 25, 53, 80, 443, 465, 587)
 
@@ -89,7 +89,8 @@ def _learn_ways(stage: Stage, requests: list[Request], trace: Trace) -> None:
     places = [place.partition(":") for request in requests for place in request.host.split(",")]
     names = [*(host for host, _, _ in places), *re.findall(UNKNOWN_HOST, trace.errors)]
     add(stage.hosts, (name for name in names if re.fullmatch(r"(?![\d.]+$|localhost$)\w[\w.-]*", name)))
-    ports = [int(port) for port in (*(port for _, _, port in places), *(request.port for request in requests)) if re.fullmatch(r"\d{1,5}", port)]
+    ports = [int(port) for port in (*(port for _, _, port in places), *(request.port for request in requests))
+             if re.fullmatch(r"\d{1,5}", port)]
     # A stand-in listens at a port that the kernel has chosen.
     tried = [(address, port) for address, port in trace.endpoints if port in ports or (port not in NOT_OF_DATABASES and port < 32768)]
     add(stage.ports, (port for port in (*ports, *(port for _, port in tried)) if port < 65536 and port != layout.PORTS.get(stage.family)))

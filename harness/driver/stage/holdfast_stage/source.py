@@ -6,8 +6,10 @@ import re
 from collections.abc import Iterable
 
 BYTES_MAX = 1 << 20
-ONLY_MENTIONS = re.compile(r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
-ASSIGNMENT = re.compile(r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
+ONLY_MENTIONS = re.compile(
+    r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
+ASSIGNMENT = re.compile(
+    r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
 
 @functools.cache
@@ -77,4 +79,4 @@ def locate(program: str, arguments: list[str], paths: list[str]) -> tuple[str, i
             if pattern.search(line) and not ONLY_MENTIONS.match(line) and not is_plain_assignment:
                 ranked.append((len(words & set(re.split(r"""[\s"'=]+""", line))), path, number))
     ranked.sort(reverse=True)
-    return ranked[0][1:] if ranked and (len(ranked) == 1 or ranked[0][0] > ranked[1][0]) else (paths[0], 0)
+    return ranked[0][1:] if ranked and (len(ranked) == 1 or ranked[0][0] > ranked[1][0]) else ("".join(paths[:1]), 0)

@@ -36,6 +36,10 @@ class Call(NamedTuple):
     line: int  # 0: it is not known
     restores: bool = False  # It is of the restore command.
 
+    @property
+    def place(self) -> tuple[str, int]:
+        return self.file, self.line
+
 
 @dataclass
 class Stage:

@@ -6,93 +6,108 @@ import re
 from typing import Any
 
 from holdfast_stage import source
-from holdfast_stage.machine import STAND_INS
-from holdfast_stage.mistakes import Diagnosis, Failure, Mistake
+from holdfast_stage.failure import Failure
+from holdfast_stage.layout import STAND_INS
+from holdfast_stage.mistakes import Mistake, mistake_of
 from holdfast_stage.stage import Stage, distinct
 
 SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mongodb": "MongoDB", "redis": "Redis", "valkey": "Valkey",
            "sqlite": "SQLite"}
 LINE_CHARACTERS_MAX = 400
+WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
 WARNINGS_MAX = 2
 
 
-def _some(names: list[str]) -> str:
-    return ", ".join(name.removeprefix(os.getcwd() + "/") for name in names[:3]) + (f" and {len(names) - 3} more" if names[3:] else "")
+def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any]]) -> dict[str, object]:
+    """Returns a ScriptVerdict of campaign.proto. `failures` has the plan, the violation and the cause of each in turn."""
+    def shown(text: str) -> str:
+        text = re.sub(rf"(?<![^\s'\"]){re.escape(os.getcwd())}/", "", stage.shown(text))
+        return text if len(text) <= LINE_CHARACTERS_MAX else text[:LINE_CHARACTERS_MAX] + "..."
+
+    found = _independent(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)])
+    mistakes = [{"file": shown(one.call.file) or "--restore", "line": one.call.line, "title": one.title, "code": code,
+                 "cost": shown(_sentence(one.cost)), "remedy": shown(one.remedy)} for code, one in found]
+    backups = campaign.get("backups", {"objects": [], "situations": []})
+    entries = backups.setdefault("list", {"is_whole": False, "done": 0, "entries": 0, "not_struck": 0})
+    is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and bool(mistakes or campaign["verdict"] == "PASS")
+    notes = [_sentence(note) for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
+    result = f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found"
+    if not mistakes and not is_finished:
+        result = "no verdict"
+        notes.insert(0, "The list of faults is not finished." if campaign["verdict"] == "PASS" else campaign["headline"])
+    notes += [_assumed(stage), _tested(stage, campaign, backups), _not_tested(stage, backups, is_finished)]
+    return {"headline": shown(f"{os.path.basename(stage.script)}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
+            "mistakes": mistakes, "notes": [shown(note) for note in notes if note], "is_finished": is_finished}
 
 
-def _independent(stage: Stage, failures: list[Failure]) -> list[Mistake]:
-    """The order is that of the lines, and not that in which the jobs have found them."""
-    diagnosis = Diagnosis(stage)
-    ordered = sorted(failures, key=lambda one: (one.failed_nights, "killed" not in one.fault, "dump" not in one.program, one.fault, one.code))
-    found: dict[tuple[str, int, str], Mistake] = {}
-    for failure in ordered:
+def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mistake]]:
+    """Returns each mistake with its code. Neither their order nor their examples depend on which job was first."""
+    failures.sort(key=lambda one: (one.failed_nights, "killed" not in one.fault, "dump" not in one.program, one.fault, one.code))
+    found: dict[object, tuple[str, Mistake]] = {}
+    for failure in failures:
         # What one failed night spoils, many do too.
-        if failure.failed_nights > 1 and any(one.code == failure.code for one in found.values()):
-            continue
-        mistake = diagnosis.mistake(failure)
-        found.setdefault(mistake[:3], mistake)
-    located = {(one.file, one.code) for one in found.values() if one.line}
-    return sorted((one for one in found.values() if one.line or (one.file, one.code) not in located), key=lambda one: one[:2])
+        if failure.failed_nights <= 1 or all(code != failure.code for code, _ in found.values()):
+            mistake = mistake_of(stage, failure)
+            found.setdefault((mistake.call.place, mistake.title), (failure.code, mistake))
+    located = {(code, one.call.file) for code, one in found.values() if one.call.line}
+    kept = [(code, one) for code, one in found.values() if one.call.line or (code, one.call.file) not in located]
+    return sorted(kept, key=lambda pair: pair[1].call.place)
+
+
+def _sentence(text: str) -> str:
+    """The name of a program or of a file keeps its small letter."""
+    return re.sub(r"^(the|a|an|no|after|its|step|warning:) ", lambda word: word[0].capitalize(), text.strip()).rstrip(".") + "."
+
+
+def _some(names: list[str]) -> str:
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if names[3:] else "")
 
 
 def _setting(stage: Stage, notes: list[str]) -> str:
     version = re.findall(r"(?m)^the system under test was \S+ (\S+)", "\n".join(notes))
     parts = [" ".join([SYSTEMS[stage.system], *version[:1]])]
     if stage.family in ("redis", "sqlite"):
-        parts += [_some([stage.data_file]), "in WAL mode" if stage.system == "sqlite" else "without an AOF"]
+        parts += [stage.data_file, "in WAL mode" if stage.system == "sqlite" else "without an AOF"]
     else:
         parts.append(f"database{'s' * (len(stage.databases) > 1)} {_some(stage.databases)}")
-    users = distinct(login.user for login in stage.logins if login.user != "default")
-    return ", ".join(filter(None, [*parts, f"user {_some(users)}" * bool(users)]))
+    if users := distinct(login.user for login in stage.logins if login.user != "default"):
+        parts.append(f"user {_some(users)}")
+    return ", ".join(filter(None, parts))
 
 
-def _assumed(stage: Stage) -> list[str]:
+def _assumed(stage: Stage) -> str:
     known = " ".join([*STAND_INS.values(), "sudo"]).split()
     # These may run only after a failure.
     senders = [name for name in STAND_INS["message"].split() if re.search(rf"(?<![\w.-]){name} +[-\"'$h]", source.code_of(stage.sources))]
-    stand_ins = [{"sleep": "sleep (cut short)"}.get(name, name + " (to a local S3 server)" * (name in stage.s3_clients))
-                 for name in distinct([*(call.program for call in stage.calls), *senders]) if name in known]
-    ways = [*stage.hosts, *stage.addresses, *(f"port {port}" for port in stage.ports), *stage.sockets]
-    made = [*stage.folders, *stage.files, *stage.program_paths, *stage.data_folders]
-    sentences = [f"Led to the server: {_some(ways)}." * bool(ways), f"Provided: {_some(made)}." * bool(made),
-                 f"Stand-ins: {', '.join(stand_ins)}." * bool(stand_ins), "One turn of its loop is a night." * bool(stage.ends_at_sleep)]
-    return distinct([" ".join(filter(None, sentences))])
+    remarks = {"sleep": " (cut short)"} | dict.fromkeys(stage.s3_clients, " (to a local S3 server)")
+    stand_ins = [name + remarks.get(name, "") for name in distinct([*(call.program for call in stage.calls), *senders]) if name in known]
+    lists = {"Led to the server": _some([*stage.hosts, *stage.addresses, *(f"port {port}" for port in stage.ports), *stage.sockets]),
+             "Provided": _some([*stage.folders, *stage.files, *stage.program_paths, *stage.data_folders]),
+             "Stand-ins": ", ".join(stand_ins)}
+    sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]
+    return " ".join(sentences + (["One turn of its loop is a night."] if stage.ends_at_sleep else []))
 
 
-def _tested(stage: Stage, campaign: dict[str, Any], is_finished: bool) -> list[str]:
-    backups = campaign.get("backups", {})
-    entries = backups.get("list", {})
+def _tested(stage: Stage, campaign: dict[str, Any], backups: dict[str, Any]) -> str:
+    entries = backups["list"]
     counts = {count["name"]: int(count["times"]) for count in campaign["counts"]}
-    kinds = sum(row["state"] in ("HELD", "FAILED") for row in backups.get("objects", []))
-    struck = entries.get("done", 0) - entries.get("not_struck", 0)
-    tested = (f"Tested: {struck} of {'' if entries.get('is_whole') else 'at least '}{entries.get('entries', 0)} faults and situations, "
-              f"{counts.get('snapshots asked', 0)} nights, {kinds} kinds of objects, {counts.get('restores chaos', 0)} restores"
-              + (f" of {_some(stage.restored)}." if stage.restored else "."))
+    kinds = sum(row["state"] in ("HELD", "FAILED") for row in backups["objects"])
+    return (f"Tested: {entries['done'] - entries['not_struck']} of {'' if entries['is_whole'] else 'at least '}{entries['entries']} "
+            f"faults and situations, {counts.get('snapshots asked', 0)} nights, {kinds} kinds of objects, "
+            f"{counts.get('restores chaos', 0)} restores" + (f" of {_some(stage.restored)}." if stage.restored else "."))
+
+
+def _not_tested(stage: Stage, backups: dict[str, Any], is_finished: bool) -> str:
+    untested = [row["name"] for row in backups["situations"] if row["state"] == "NOT_TESTED"]
     has_login = stage.system != "sqlite"
-    why_not = " ".join(row["text"] for row in backups.get("situations", []))
-    left_out = ["the other faults, until a backup restores without any" * (not is_finished and bool(campaign["causes"]) and not entries.get("is_whole")),
-                "the real login and its privileges" * has_login, "accounts (--covers=server)" * (has_login and stage.covers != "server"),
-                "the schema (--covers=database)" * (stage.covers == "rows"), f"the copy in {_some(stage.not_restored)}" * bool(stage.not_restored),
-                "deletion by age in S3" * any(call.program in stage.s3_clients for call in stage.calls),
-                "errors of the disk (see `holdfast doctor`)" * ("plain disk" in why_not), "a crash of the server" * bool(stage.why_no_crash),
-                "power loss"]
-    return [tested, f"Not tested: {'; '.join(filter(None, left_out))}."]
-
-
-def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any]]) -> dict[str, object]:
-    """Returns a ScriptVerdict of campaign.proto. `failures` has the plan, the violation and the cause of each in turn."""
-    def shown(text: str) -> str:
-        text = stage.shown(text).replace(os.getcwd() + "/", "")
-        return text if len(text) <= LINE_CHARACTERS_MAX else text[:LINE_CHARACTERS_MAX] + "..."
-
-    mistakes = _independent(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)])
-    entries = campaign.get("backups", {}).get("list", {})
-    is_finished = (entries.get("is_whole", False) and entries["done"] == entries["entries"]
-                   and campaign["verdict"] == ("FINDINGS" if mistakes else "PASS"))
-    result = (f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found" if is_finished else "no verdict")
-    notes = [] if mistakes or is_finished else [campaign["headline"] if campaign["verdict"] != "PASS" else "The list of faults is not finished."]
-    notes += [note[0].upper() + note[1:].rstrip(".") + "." for note in campaign["notes"]
-              if re.match(r"warning|the script exits|no backup was made|.*was not judged", note)][:WARNINGS_MAX]
-    return {"headline": shown(f"{os.path.basename(stage.script)}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
-            "mistakes": [{name: shown(value) if isinstance(value, str) else value for name, value in one._asdict().items()} for one in mistakes],
-            "notes": [*map(shown, [*notes, *_assumed(stage), *_tested(stage, campaign, is_finished)])], "is_finished": is_finished}
+    cases = {"the other faults, so further mistakes may show": not is_finished,
+             "faults whose operations did not come again": backups["list"]["not_struck"],
+             "the real login and its privileges": has_login,
+             "accounts (--covers=server)": has_login and stage.covers != "server",
+             "the schema (--covers=database)": stage.covers == "rows",
+             f"the copy in {_some(stage.not_restored)}": stage.not_restored,
+             "deletion by age in S3": any(call.program in stage.s3_clients for call in stage.calls),
+             "errors of the backup's disk": is_finished and "a write or sync fails" in untested,
+             "a crash of the server": is_finished and "database crashed" in untested,
+             "power loss": True}
+    return f"Not tested: {'; '.join(case for case, applies in cases.items() if applies)}."

@@ -1,0 +1,61 @@
+"""Finds, among the programs that a script has started in its rehearsal, those that play a certain part."""
+from __future__ import annotations
+
+import os
+import re
+
+from holdfast_stage import clients
+from holdfast_stage.failure import Failure
+from holdfast_stage.stage import Call, Stage
+
+COPIES = "cp|tar|rsync|zip|gzip|cat|scp|dd|aws|s3cmd|rclone"
+UPLOADS = "aws|s3cmd|rclone|mc|scp"
+DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
+WITH_ROWS = r"^(?!(.* )?(-g|--(globals|roles|schema)-only|--no-data)\b)"
+
+
+def _words(text: str) -> set[str]:
+    return set(re.findall(r"[A-Za-z]+", text))
+
+
+class Calls:
+    """They are those of the backup script, or with `restores` those of the user's restore command."""
+
+    def __init__(self, stage: Stage, restores: bool = False) -> None:
+        self._stage = stage
+        self.all = [call for call in stage.calls if call.restores == restores and not {"--version", "--help"} & set(call.arguments)]
+        file = "".join(call.file for call in self.all[-1:]) if restores else stage.script
+        self.nowhere = Call("", [], file, 0, restores)
+
+    def of(self, programs: str, arguments: str = "") -> list[Call]:
+        """Both are regular expressions. The kernel knows only the first 15 letters of a program's name."""
+        return [call for call in self.all
+                if re.fullmatch(programs, call.program[:15]) and re.search(arguments, " ".join(call.arguments), re.IGNORECASE)]
+
+    def on_line_of(self, call: Call) -> list[Call]:
+        return [one for one in self.all if call.line and one.place == call.place] or [call]
+
+    def dumps(self) -> list[Call]:
+        return (self.of(DUMPS, WITH_ROWS) or self.of(DUMPS) or self.of("sqlite3", r"\.(backup|dump|clone)|vacuum into")
+                or self.of(".*-cli", "--rdb"))
+
+    def copies_of_data(self) -> list[Call]:
+        names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]
+        return self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
+
+    def reader(self) -> Call:
+        """Returns the call that takes the data out of the database."""
+        return [*self.dumps(), *self.copies_of_data(), *self.of("sqlite3"), self.nowhere][0]
+
+    def struck(self, failure: Failure) -> Call:
+        """Of several calls of the program, the fault's file tells which was meant. If it does not, the line is 0."""
+        calls = self.of(re.escape(failure.program))
+        if not failure.program:  # The fault has struck the server.
+            calls = [call for call in self.all if clients.family_of(call.program)][-1:]
+        main = [*self.dumps(), *self.of(".*-cli", r"\b(bg)?save\b"), *self.of(UPLOADS, r"\b(cp|sync|put|copy\w*|move)\b")]
+
+        def rank(call: Call) -> tuple[int, bool]:
+            return len(_words(failure.shape) & _words(" ".join(call.arguments))), call in main
+
+        best = max(calls, key=rank, default=self.nowhere)
+        return best._replace(line=0) if any(rank(call) == rank(best) and call.place != best.place for call in calls) else best

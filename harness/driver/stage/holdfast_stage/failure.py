@@ -1,0 +1,39 @@
+"""One failing entry of the list of faults, as far as it matters to the author of the script."""
+from __future__ import annotations
+
+import re
+from typing import Any
+
+
+class Failure:
+    """The arguments are a Plan, its Violation and its Cause, in the JSON form of protobuf."""
+
+    def __init__(self, plan: dict[str, Any], violation: dict[str, Any], cause: dict[str, Any]) -> None:
+        self.code: str = violation["code"]
+        self.facts: dict[str, str] = {fact["name"]: fact.get("text", fact.get("number")) for fact in violation["facts"]}
+        self.evidence: list[str] = violation["evidence"]
+        self.resembles: list[str] = cause["resembles"]
+        drills = [step["drill"] for step in plan["steps"]][:int(self.facts.get("step", 0)) or None]
+        struck = [drill for drill in drills if {drill["fault"], drill["restore_fault"]} != {"NO_FAULT"}]
+        self.failed_nights = len(struck)
+        place = struck[0].get("call", {}) if struck else {}
+        self.program: str = place.get("program", "")  # that was struck
+        self.shape: str = place.get("shape", "")  # of its file
+        self.fault = re.sub(r",? at (step \d+ of the command|byte \d+)", "", self.facts.get("fault", ""))
+        # It says what is wrong with the restored database, without a word about the fault.
+        self.wrong: str = violation["summary"]
+        if self.fault:
+            self.wrong = self.facts.get("message") or self.evidence[0]
+        self.is_of_mixed_moments = "not of one moment" in self.wrong
+        self.is_too_old = re.search("brings back (the data of the earlier|data that lacks)", self.wrong) is not None
+        # A command that only stands still has nothing to report.
+        self.needs_fault = bool(self.fault) and self.facts["kind"] not in ("PAUSE", "CHANGES") and not self.is_of_mixed_moments
+
+    def outcome(self) -> str:
+        """Says what the restore has met. The first two texts are those of the restore script that Holdfast writes."""
+        text = "\n".join(self.evidence)
+        if damaged := re.search(r"([^/|]*) is incomplete or damaged", text):
+            return f"{damaged[1].strip()} is incomplete or damaged"
+        if "no complete backup matches" in text:
+            return "no backup is left"
+        return "the newest backup lacks what was written before that night" if self.is_too_old else self.wrong
