@@ -85,13 +85,13 @@ class InFolder(unittest.TestCase):
 class Sqlite(InFolder):
     def test_a_script_that_mails_its_failures_passes_and_changes_no_file(self) -> None:
         (self.folder / "saved").mkdir()
-        (self.folder / "saved/2020-01-01.db").write_text("a real backup")
-        os.utime(self.folder / "saved/2020-01-01.db", (1e9, 1e9))
+        (self.folder / "saved/2026-01-01.db").write_text("a real backup")
         self.write("PATH=/usr/bin:/bin", f'if {SQLITE} ".backup saved/new" && mv saved/new "saved/$(date +%F).db"; then',
-                   "  find saved -mtime +2 -delete", 'else echo failed | mail -s "backup of $(date)" root; rm -f saved/new*; fi', "exit 0")
+                   "  ls saved/*.db | head -n -1 | xargs -r rm",
+                   'else echo failed | mail -s "backup of $(date)" root; rm -f saved/new*; fi', "exit 0")
         output = self.call(0, "try", "backup.sh")
         self.assertRegex(output, r"(?s)^backup.sh: no mistake found .*Stand-ins: mail.*restores of saved/\*\.db")
-        self.assertEqual(os.listdir(self.folder / "saved"), ["2020-01-01.db"])
+        self.assertEqual(os.listdir(self.folder / "saved"), ["2026-01-01.db"])
         self.assertFalse(os.path.lexists("/srv/notes") or os.path.lexists("/run/holdfast"))
         self.assertTrue(os.access(self.out / "restore.sh", os.X_OK))
 
@@ -105,7 +105,7 @@ class Sqlite(InFolder):
 
     def test_deletion_by_age_goes_on_in_failed_nights(self) -> None:
         deletion = "find /srv/saved -name '*.db' -ctime +90 -delete\n"
-        self.write("set -e", f'{deletion}{SQLITE} ".backup {DATED}.db"')
+        self.write("set -e; find /srv/saved -name '*.tmp' -mtime +1 -delete", f'{deletion}{SQLITE} ".backup {DATED}.db"')
         self.find(3, "Failed nights delete the last good backup.", "only after")
         self.mend((deletion, ""), ('.db"\n', '.db"\n' + deletion))
 
@@ -148,6 +148,15 @@ class RemediesOfShells(InFolder):
         self.find(3, "A failed step is reported as a success.", "Use `set -o pipefail`, test `$?`.")
         self.mend(("${PIPESTATUS[0]}", "$?"), ("cat", "set -o pipefail; cat"))
 
+    def test_faults_reach_a_file_of_mktemp(self) -> None:
+        self.write("new=$(mktemp /srv/saved/new.XXXX) || exit", f'{SQLITE} ".backup $new" || exit', "gzip -c $new >$new.gz",
+                   f"mv $new.gz {DATED}.gz && rm $new")
+        self.find(4, "A failed step is reported as a success.", "|| exit 1")
+
+    def test_a_mistake_of_one_weekday_shows(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db" || exit', '[ "$(date +%u)" != 7 ] || find /srv/saved -type f -mtime -30 -delete')
+        self.assertIn("After night 6, no backup is left", self.call(1, "try", "backup.sh"))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -185,8 +194,8 @@ class Postgres(InFolder):
 
     def test_a_known_defect_of_the_tool(self) -> None:
         self.write("set -e", f"pg_dump -Fc shop >{DATED}", "echo done")
-        self.find(3, "The backup meets a known defect of its tool.", "pg_restore -f /dev/null")
-        self.mend(("echo done", f"pg_restore -f /dev/null {DATED} || exit 1"))
+        self.find(3, "The backup meets a known defect of its tool.", "| cat >FILE")
+        self.mend(("set -e", "set -e -o pipefail"), ("shop >", "shop | cat >"))
 
     def test_a_pipe_in_a_pod(self) -> None:
         self.write("set -eo pipefail", f"kubectl -n shop exec db-0 -- sh -c 'pg_dump $POSTGRES_DB | gzip' >{DATED}")
@@ -194,7 +203,7 @@ class Postgres(InFolder):
         self.mend((" sh -c", " bash -o pipefail -c"))
 
     def test_one_name_for_all_nights(self) -> None:
-        self.write("ssh db.example.org pg_dump shop >/srv/shop.sql")
+        self.write("set -o pipefail; ssh db.example.org pg_dump shop | cat >/srv/shop.sql")
         self.find(2, "A failed night spoils the last good backup.", "temporary name")
         self.mend((">/srv/shop.sql", ">/srv/new && mv /srv/new /srv/shop.sql"))
 
@@ -217,7 +226,7 @@ class Postgres(InFolder):
         self.mend(("set -e", "set -e; service postgresql stop; trap 'service postgresql start' EXIT"))
 
     def test_a_restore_that_goes_on_after_errors(self) -> None:
-        self.write("pg_dump shop >/srv/new && mv /srv/new /srv/shop.sql")
+        self.write("set -o pipefail; pg_dump shop | cat >/srv/new && mv /srv/new /srv/shop.sql")
         self.write("psql -qf /srv/shop.sql shop", name="restore.sh")
         self.find(2, "A failed restore is reported as a success.", "ON_ERROR_STOP", "--restore=restore.sh", name="restore.sh")
         self.mend(("psql", "psql -v ON_ERROR_STOP=1"), name="restore.sh")

@@ -21,8 +21,8 @@ namespace holdfast::driver {
 inline constexpr char kNightsVariable[] = "HOLDFAST_NIGHTS";
 inline constexpr int64_t kSecondNs = 1'000'000'000;
 inline constexpr int64_t kDayNs = 86'400 * kSecondNs;
-// Tuesday, 7 March 2023. A fixed day gives the same list of faults on every day of the week.
-inline constexpr int64_t kFirstNightNs = 1'678'154'400 * kSecondNs;
+// Tuesday, 25 April 2023. A fixed day gives the same list of faults whenever it runs, and this week ends a month.
+inline constexpr int64_t kFirstNightNs = 1'682'388'000 * kSecondNs;
 
 // When a night has begun, on both clocks.
 struct Night {

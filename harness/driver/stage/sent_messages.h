@@ -9,7 +9,8 @@
 
 namespace holdfast::driver {
 
-// Returns whether `sent` has a line that no good night had, or lacks one that all of them had.
+// Returns whether `sent` lacks a line or a word that all good nights had, has more lines than any of them, or has a new
+// word of alarm. So a line that differs between the good nights may differ again.
 bool DiffersFromGoodNights(const std::string& sent, const std::vector<std::string>& good_nights);
 
 }  // namespace holdfast::driver

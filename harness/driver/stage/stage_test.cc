@@ -29,12 +29,14 @@ TEST(SentMessagesTest, DatesSizesAndTemporaryNamesReportNothing) {
   EXPECT_FALSE(DiffersFromGoodNights("mail: saved /tmp/tmp.QwErTy/db_Friday.gz, 20 bytes, Fri Apr 14 02:00:01\n",
                                      {"mail: saved /tmp/tmp.a1B2c3/db_Tuesday.gz, 1.2 MB, Tue Mar  7 02:00:00\n"}));
   EXPECT_FALSE(DiffersFromGoodNights("saved\n", {"saved\n", "saved\nrotated\n"}));
+  EXPECT_FALSE(DiffersFromGoodNights("OK, run qrs\n", {"OK, run abc\n", "OK, run xyz\n"}));
 }
 
 TEST(SentMessagesTest, OtherWordsAnotherStatusAndSilenceReportAFailure) {
   EXPECT_TRUE(DiffersFromGoodNights("mail: FAILED\n", {"", ""}));
   EXPECT_TRUE(DiffersFromGoodNights("curl: ping status 137\n", {"curl: ping status 0\n"}));
   EXPECT_TRUE(DiffersFromGoodNights("backup ❌\n", {"backup ✅\n"}));
+  EXPECT_TRUE(DiffersFromGoodNights("Kaputt, run qrs\n", {"OK, run abc\n", "OK, run xyz\n"}));
   EXPECT_TRUE(DiffersFromGoodNights("curl: ping/start\n", {"curl: ping/start\ncurl: ping\n"}));
 }
 

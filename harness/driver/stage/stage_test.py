@@ -10,6 +10,7 @@ from pathlib import Path
 
 from holdfast_stage import clients, restore_script, source
 from holdfast_stage.first_stage import read_variables
+from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Process, Trace
 
@@ -59,7 +60,7 @@ class Lines(InFolder):
 
 class RestoreScript(InFolder):
     def test_a_pattern_fits_other_nights_and_no_other_database(self) -> None:
-        pattern = restore_script.pattern_of("daily/db1_2023-03-08_Wednesday.gz", ["db1", "db2"])
+        pattern = pattern_of("daily/db1_2023-03-08_Wednesday.gz", ["db1", "db2"])
         names = ["weekly/db1_week.10.2023-03-11.gz", "daily/db1_2024-04-12_Friday.gz", "daily/db2_2023-03-08_Wednesday.gz"]
         self.assertEqual(fnmatch.filter(names, pattern), names[:2])
 

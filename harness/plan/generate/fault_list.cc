@@ -205,6 +205,17 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   return step;
 }
 
+// A script may do something else on each day of the week, and the next night would hide that.
+std::vector<Step> Rotation(bool has_nights) {
+  constexpr size_t kOtherWeekdays = 5;
+  std::vector<Step> steps;
+  for (size_t made = 0; made < kBackupsForRotation; ++made) {
+    steps.push_back(CalmStep(Drill::BACKUP));
+    if (has_nights && made < kOtherWeekdays) steps.push_back(CalmStep(Drill::RESTORE));
+  }
+  return steps;
+}
+
 // Each night, the program that reads the most from the database is killed as it begins.
 std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t nights) {
   std::vector<Drill::Call> kinds = KindsOf(kRequestCall, calls, kKindsMax);
@@ -299,7 +310,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
   });
   if (counted.keeps_only_newest) {
-    entries.push_back(EntryOf(first_part_, 2, std::vector<Step>(kBackupsForRotation, CalmStep(Drill::BACKUP))));
+    entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights > 0)));
     const std::vector<Step> nights = FailedNights(counted.calls.rbegin()->second, counted.failed_nights);
     if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
   }

@@ -1,11 +1,13 @@
 """Finds, among the programs that a script has started in its rehearsal, those that play a certain part."""
 from __future__ import annotations
 
+import fnmatch
 import os
 import re
 
 from holdfast_stage import clients
 from holdfast_stage.failure import Failure
+from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import Call, Stage
 
 COPIES = "cp|tar|rsync|zip|gzip|cat|scp|dd|aws|s3cmd|rclone"
@@ -47,6 +49,16 @@ class Calls:
         """Returns the call that takes the data out of the database."""
         return [*self.dumps(), *self.copies_of_data(), *self.of("sqlite3"), self.nowhere][0]
 
+    def may_take_backups(self, call: Call) -> bool:
+        """Returns whether this `find` or `rm` is about the files of a backup or their folders, and not about logs or temporary files."""
+        parts = {part for file in self._stage.backup_files for part in file.split("/") if part}
+        names = [os.path.basename(word.rstrip("/")) for word in call.arguments if not word.startswith("-")]
+        if call.program == "find":
+            if call.arguments[0].startswith("/") and names[0] not in parts:
+                return False
+            names = re.findall(r"(?<!!\0)(?<!-not\0)-i?name\0([^\0]+)", "\0".join(call.arguments)) or ["*"]
+        return any(fnmatch.fnmatch(part, name) or pattern_of(part) == pattern_of(name) for part in parts for name in names)
+
     def struck(self, failure: Failure) -> Call:
         """Of several calls of the program, the fault's file tells which was meant. If it does not, the line is 0."""
         calls = self.of(re.escape(failure.program))
@@ -55,7 +67,7 @@ class Calls:
         main = [*self.dumps(), *self.of(".*-cli", r"\b(bg)?save\b"), *self.of(UPLOADS, r"\b(cp|sync|put|copy\w*|move)\b")]
 
         def rank(call: Call) -> tuple[int, bool]:
-            return len(_words(failure.shape) & _words(" ".join(call.arguments))), call in main
+            return len(_words(failure.shape) & _words(" ".join(call.arguments))), any(one.place == call.place for one in main)
 
         best = max(calls, key=rank, default=self.nowhere)
         return best._replace(line=0) if any(rank(call) == rank(best) and call.place != best.place for call in calls) else best

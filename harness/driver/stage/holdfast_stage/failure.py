@@ -15,6 +15,7 @@ class Failure:
         self.resembles: list[str] = cause["resembles"]
         drills = [step["drill"] for step in plan["steps"]][:int(self.facts.get("step", 0)) or None]
         struck = [drill for drill in drills if {drill["fault"], drill["restore_fault"]} != {"NO_FAULT"}]
+        self.night = sum(drill["action"] == "BACKUP" for drill in drills)
         self.failed_nights = len(struck)
         place = struck[0].get("call", {}) if struck else {}
         self.program: str = place.get("program", "")  # that was struck

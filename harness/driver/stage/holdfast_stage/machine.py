@@ -16,6 +16,7 @@ import time
 from pathlib import Path
 
 from holdfast_stage import installed, layout, source, trace
+from holdfast_stage.names import is_of_another_night
 from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, CannotTest, Stage
 
 MS_BIND = 4096
@@ -42,6 +43,7 @@ def build(stage: Stage, work_directory: str) -> None:
         _place_programs(stage)
         _check_clock()
         _place_files(stage)
+        _hide_real_backups(stage)
         _lead_to_server(stage)
     except OSError as error:
         raise CannotTest(f"the sandbox can't provide {error.filename2 or error.filename}: {error.strerror}") from error
@@ -103,7 +105,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
 
 
 def _place_programs(stage: Stage) -> None:
-    for name in ("sleep", "su", "pgrep", "pidof", *stage.s3_clients):
+    for name in ("sleep", "su", "pgrep", "pidof", "mktemp", *stage.s3_clients):
         real, kept = os.path.realpath(installed.find(name) or "/"), Path(PROGRAMS, "real", name)
         if os.path.dirname(real) in layout.PROGRAM_FOLDERS:
             kept.touch()
@@ -111,8 +113,13 @@ def _place_programs(stage: Stage) -> None:
         elif real != "/":
             kept.symlink_to(real)
     for file, names in layout.STAND_INS.items():
-        for name in names.split() + ["su"] * (file == "host" and os.geteuid() == 0):
+        for name in names.split():
             _link(f"{PROGRAMS}/bin/{name}", f"{PROGRAMS}/{file}")
+            _link(f"{PROGRAMS}/relays/{name}", "/bin/cat")
+    # These two do what the real ones do, so the verdict does not name them.
+    _link(PROGRAMS + "/bin/mktemp", PROGRAMS + "/mktemp")
+    if os.geteuid() == 0:
+        _link(PROGRAMS + "/bin/su", PROGRAMS + "/host")
     programs = {path.name: str(path) for path in Path(PROGRAMS, "bin").iterdir()}
     if (folder := os.environ.get("HOLDFAST_PROGRAMS")) and folder not in layout.PROGRAM_FOLDERS:
         programs |= {name: f"{folder}/{name}" for name in os.listdir(folder) if OF_DATABASES.fullmatch(name)}
@@ -153,6 +160,16 @@ def _place_files(stage: Stage) -> None:
         os.mkdir("/dev/pts")
         _mount("devpts", "/dev/pts", b"devpts", b"newinstance,ptmxmode=666")
         os.symlink("pts/ptmx", "/dev/ptmx")
+
+
+def _hide_real_backups(stage: Stage) -> None:
+    """The overlay only notes that they are gone. Nothing is removed on any other kind of file system."""
+    for pattern in map(Path, stage.hidden):
+        backups = [str(path) for path in pattern.parent.glob("*") if is_of_another_night(path.name, pattern.name)]
+        if backups and set(installed.output_of("stat", "-fc", "%T", *backups).split()) == {"overlayfs"}:
+            installed.output_of("rm", "-rf", "--one-file-system", *backups)
+        if left := next(filter(os.path.lexists, backups), None):
+            raise CannotTest(f"the sandbox can't hide your backup {left} from the script; run Holdfast as its owner")
 
 
 def _lead_to_server(stage: Stage) -> None:

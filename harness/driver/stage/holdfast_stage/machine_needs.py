@@ -8,15 +8,16 @@ import grp
 import os
 import pwd
 import re
+from pathlib import Path
 
 from holdfast_stage import clients, installed, layout, source
-from holdfast_stage.stage import OWN_PASSWORD, Stage, add
+from holdfast_stage.names import DATED, is_of_another_night, pattern_of
+from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, Stage, add
 from holdfast_stage.trace import Access, Process, Trace
 
 SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
 COPIES = ("cp", "mv", "rsync", "scp", "install")
 READERS = (*COPIES, "tar", "zip", "find", "ls", "df", "du", "cat", "stat", "realpath", "readlink", "test", "tr", "head", "chmod", "chown")
-DATED = re.compile(r"2023|230307|070323|16781\d{5}|Tue|March|\btmp\.\w{6}|\*")
 NOT_OF_SCRIPTS = re.compile(r"/(proc|sys|dev|run/holdfast|usr/share|usr/lib/(?!postgresql)|etc/ld\.so)|.*/(locale|__pycache__)\b")
 LONG_SLEEPS_OF_LOOP = 3
 
@@ -124,6 +125,16 @@ def _provide(stage: Stage, access: Access) -> None:
         stage.files[path] = "services: {}\n"
     elif not re.search(r"\.(?!(com|org|net|d)$)\w+$|(?i:env|conf(ig)?|rc|lock|-wal|-shm|-journal)$|^/etc/default|appendonly", path):
         _add_folder(stage, path)
+
+
+def learn_real_backups(stage: Stage, trace: Trace) -> None:
+    """Finds the backups that the machine has already. Their dates lie in the script's future, so they would be the newest for ever."""
+    built_ns = os.stat(PROGRAMS + "/run").st_ctime_ns
+    made = {Path(one.path) for one in trace.accesses if one.makes and not one.error and not one.process.is_helper}
+    for path in sorted(path for path in made if DATED.search(path.name) and not path.name.startswith("tmp.")):
+        pattern = pattern_of(path.name)
+        if any(is_of_another_night(other.name, pattern) and other.lstat().st_ctime_ns < built_ns for other in path.parent.glob("*")):
+            add(stage.hidden, [str(path.parent / pattern)])
 
 
 def learn_names(stage: Stage, trace: Trace) -> None:

@@ -23,7 +23,7 @@ LEAVES_OUT_DATA = {"postgres": r"schema-only|s|(exclude-)?(schema|table)(-data)?
 # For each family: the option that gives a dump one moment, and the remedy.
 SNAPSHOTS = {"mariadb": ("single-transaction", "Add `--single-transaction`."),
              "mongodb": ("oplog", "Dump a replica set as a whole, with `--oplog` and without `--db`.")}
-WORKAROUNDS = {"pg_dump-last-write": "Read the dump back with `pg_restore -f /dev/null FILE || exit 1`."}
+WORKAROUNDS = {"pg_dump-last-write": "Let a program write the file that notices this: `set -o pipefail; pg_dump ... | cat >FILE`."}
 USE_BACKUP = 'Use `sqlite3 FILE ".backup COPY"`.'
 DELETE_LATER = "Delete old backups only after the new one has succeeded."
 PIPE = r"(?<![|>])\|(?!\|)"
@@ -82,6 +82,8 @@ def _how_to_report(call: Call) -> str:
     following = next((text for number, text in lines.items() if number > call.line), "")
     is_tested = re.search(r"^\s*(el)?if\b|\|\||\$\?|PIPESTATUS", line) or re.search(r"\$\?|PIPESTATUS", following)
     has_errexit = re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code) or re.match(r"#!.* -\w*e", source.text_of(call.file))
+    switches = re.findall(r"([-+])\w*o pipefail", "\n".join(text for number, text in lines.items() if number <= call.line))
+    has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
     ends_script = re.search(r"\bexit +[^0]", code) if is_tested else (has_errexit and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
     ending = "." if ends_script else f", and {then}."
@@ -89,7 +91,7 @@ def _how_to_report(call: Call) -> str:
         return "The inner shell has its own options. Run the pipe with `bash -o pipefail -c`" + ending
     if re.search(r"PIPESTATUS\[\d\]", line + following):
         return "That tests only one program of the pipe. Use `set -o pipefail`, test `$?`" + ending
-    if re.search(PIPE, line) and "pipefail" not in code:
+    if re.search(PIPE, line) and not has_pipefail:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
@@ -97,8 +99,8 @@ def _how_to_report(call: Call) -> str:
 
 
 def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
-    by_age = calls.of("find", "-[mca](time|min)|newer") + calls.of("tmpreaper|tmpwatch")
-    others = calls.of("find", r"-delete|\brm\b") + calls.of("xargs", r"\brm\b") + calls.of("rm")
+    by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch")]
+    others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b")]
     if failure.failed_nights > 1 and (by_age or others or "incomplete" not in failure.outcome()):
         return Mistake([*by_age, *others, calls.nowhere][0], "Failed nights delete the last good backup.",
                        f"after a row of nights in which {failure.fault}, {failure.outcome()}", DELETE_LATER)
@@ -168,8 +170,13 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
 
 
 def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
+    if failure.failed_nights and not failure.fault:
+        return Mistake(calls.nowhere, "A failed night leaves something behind that spoils the next one.",
+                       f"after {failure.program} had failed, the next night exited with 0, and {failure.outcome()}")
     if "restore" in stage.given:
         return Mistake(calls.nowhere, "This script and the restore command do not bring the database back.", failure.outcome())
     if failure.is_too_old:
         return Mistake(calls.nowhere, "A night succeeds without a new backup.", f"no new file matches {', '.join(stage.restored)}")
+    if failure.night > 2:
+        return Mistake(calls.nowhere, "A later night leaves no good backup.", f"after night {failure.night}, {failure.outcome()}")
     return Mistake(calls.reader(), "The backup does not bring the database back.", failure.outcome())

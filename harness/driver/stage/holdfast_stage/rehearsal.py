@@ -62,6 +62,7 @@ def learn(stage: Stage, run: Run) -> None:
     machine_needs.learn_data(stage, trace, run.work_directory)
     layout.complete(stage)
     machine_needs.learn_paths(stage, trace, run.work_directory, "" if has_backup else run.output() + "\n")
+    machine_needs.learn_real_backups(stage, trace)
     machine_needs.learn_names(stage, trace)
     machine_needs.learn_loop(stage, trace, run.record("long-sleeps") if run.has_server else "")
     add(stage.s3_clients, (name for name in ("aws", "s3cmd", "rclone", "mc") if re.search(
@@ -95,7 +96,7 @@ def _machine_of(stage: Stage, with_server: bool = True) -> str:
     logins = [login for login in stage.logins if login[:2] not in (("postgres", ""), ("root", ""), ("default", "holdfast"))]
     return repr([stage.data_file, stage.folders, stage.files, stage.program_paths, stage.accounts, stage.names, *with_server * [
         stage.databases, stage.idle_databases, logins, stage.replica_set, stage.mounts, stage.hosts, stage.addresses, stage.ports,
-        stage.sockets, stage.ends_at_sleep, stage.s3_clients]])
+        stage.sockets, stage.ends_at_sleep, stage.hidden, stage.s3_clients]])
 
 
 def _calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:

@@ -12,12 +12,10 @@ from typing import NamedTuple
 
 from holdfast_stage import layout
 from holdfast_stage.formats import MARKERS, Content, contents_of
+from holdfast_stage.names import CHANGING, pattern_of
 from holdfast_stage.stage import CannotTest, Stage, distinct
 
 BYTES_MIN = 1024  # No backup of the sample is smaller.
-# These parts of a name change from night to night.
-CHANGING = re.compile(r"(?i)tmp\.\w{6,}|(?<![a-z\d])(?=[a-f]*\d)[a-f\d]{7,}(?![a-z])|\d+|(?<![a-z])(?:tue(sday)?|wed(nesday)?|mar(ch)?|"
-                      r"hourly|daily|weekly|monthly|yearly)(?![a-z])|[][*?\\]")
 
 HEAD = r"""#!/bin/bash
 # Restores the newest complete backup of {script} into a new server. `holdfast try` has written this file.
@@ -91,12 +89,6 @@ class Copy(NamedTuple):
     is_remote: bool
 
 
-def pattern_of(path: str, kept: list[str]) -> str:
-    """Returns the path with * for all that changes. The names of databases are `kept`, since they tell the files of one night apart."""
-    parts = re.split("(" + "|".join(map(re.escape, sorted(kept, key=len, reverse=True))) + ")", path) if kept else [path]
-    return re.sub(r"\*(?:[-_.:T ]{,2}\*)+", "*", "".join(part if part in kept else CHANGING.sub("*", part) for part in parts))
-
-
 def _kept_words(stage: Stage) -> list[str]:
     tables = [f"stock_{number}" for number in range(len(stage.databases))]
     return [*filter(CHANGING.search, stage.databases), *tables, "bz2", "lz4", "sqlite3", "ibdata1"]
@@ -121,7 +113,9 @@ def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
 def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Copy]:
     """Returns what the second night has written, the best first: a copy on another machine is the one that counts in the end."""
     targets = [word for call in stage.calls if call.program in ("scp", "rsync") for word in call.arguments[-1:] if ":/" in word]
-    remote = (work_directory + "/stage-buckets", *(word.partition(":")[2] for word in targets))
+    piped = re.findall(r"cat *> *['\"]?(/[^\s'\"]+)",
+                       " ".join(word for call in stage.calls if call.program == "ssh" for word in call.arguments))
+    remote = (work_directory + "/stage-buckets", *(word.partition(":")[2] for word in targets), *piped)
     first_end = max(stage.first_files.values())
     new = [path for path, changed in files.items() if changed != stage.first_files.get(path)]
     copies: list[Copy] = []

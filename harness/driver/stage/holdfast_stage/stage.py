@@ -72,6 +72,7 @@ class Stage:
     sockets: list[str] = field(default_factory=list)
     folders: list[str] = field(default_factory=list)
     files: dict[str, str] = field(default_factory=dict)  # with their content
+    hidden: list[str] = field(default_factory=list)  # patterns of the user's real backups
     program_paths: list[str] = field(default_factory=list)  # The script looks for programs there that lie elsewhere here.
     accounts: list[str] = field(default_factory=list)
     names: list[str] = field(default_factory=list)  # of containers, pods and remotes

@@ -9,13 +9,14 @@ from holdfast_stage import source
 from holdfast_stage.failure import Failure
 from holdfast_stage.layout import STAND_INS
 from holdfast_stage.mistakes import Mistake, mistake_of
-from holdfast_stage.stage import Stage, distinct
+from holdfast_stage.stage import CannotTest, Stage, distinct
 
 SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mongodb": "MongoDB", "redis": "Redis", "valkey": "Valkey",
            "sqlite": "SQLite"}
 LINE_CHARACTERS_MAX = 400
 WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
 WARNINGS_MAX = 2
+MISSED_SHARE_MAX = 0.1  # of the entries, if there is to be a pass
 
 
 def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any]]) -> dict[str, object]:
@@ -24,20 +25,32 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
         text = re.sub(rf"(?<![^\s'\"]){re.escape(os.getcwd())}/", "", stage.shown(text))
         return text if len(text) <= LINE_CHARACTERS_MAX else text[:LINE_CHARACTERS_MAX] + "..."
 
-    found = _independent(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)])
+    found = _independent(stage, _certain(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)]))
     mistakes = [{"file": shown(one.call.file) or "--restore", "line": one.call.line, "title": one.title, "code": code,
                  "cost": shown(_sentence(one.cost)), "remedy": shown(one.remedy)} for code, one in found]
     backups = campaign.get("backups", {"objects": [], "situations": []})
     entries = backups.setdefault("list", {"is_whole": False, "done": 0, "entries": 0, "not_struck": 0})
-    is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and bool(mistakes or campaign["verdict"] == "PASS")
+    has_missed = entries["not_struck"] > entries["entries"] * MISSED_SHARE_MAX
+    is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and not has_missed
+    is_finished &= bool(mistakes) or campaign["verdict"] == "PASS"
     notes = [_sentence(note) for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
     result = f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found"
     if not mistakes and not is_finished:
         result = "no verdict"
-        notes.insert(0, "The list of faults is not finished." if campaign["verdict"] == "PASS" else campaign["headline"])
+        why = "Many faults did not strike, since the script does other things each night." if has_missed else "The list is not finished."
+        notes.insert(0, why if campaign["verdict"] == "PASS" else campaign["headline"])
     notes += [_assumed(stage), _tested(stage, campaign, backups), _not_tested(stage, backups, is_finished)]
     return {"headline": shown(f"{os.path.basename(stage.script)}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
             "mistakes": mistakes, "notes": [shown(note) for note in notes if note], "is_finished": is_finished}
+
+
+def _certain(stage: Stage, failures: list[Failure]) -> list[Failure]:
+    """The restore script knows the names of the two rehearsed nights. On other days the script may rest, or use other names."""
+    doubtful = [one for one in failures if stage.restore_script and one.is_too_old and not one.failed_nights and one.night > 2]
+    if doubtful and doubtful == failures:
+        raise CannotTest(f"in night {doubtful[0].night}, {os.path.basename(stage.script)} exits with 0 and writes nothing that matches "
+                         f"{_some(stage.restored)}; if that backup has another name, give a command that finds it with --restore")
+    return [one for one in failures if one not in doubtful]
 
 
 def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mistake]]:
@@ -83,7 +96,7 @@ def _assumed(stage: Stage) -> str:
     stand_ins = [name + remarks.get(name, "") for name in distinct([*(call.program for call in stage.calls), *senders]) if name in known]
     lists = {"Led to the server": _some([*stage.hosts, *stage.addresses, *(f"port {port}" for port in stage.ports), *stage.sockets]),
              "Provided": _some([*stage.folders, *stage.files, *stage.program_paths, *stage.data_folders]),
-             "Stand-ins": ", ".join(stand_ins)}
+             "Hidden from the script": _some(stage.hidden), "Stand-ins": ", ".join(stand_ins)}
     sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]
     return " ".join(sentences + (["One turn of its loop is a night."] if stage.ends_at_sleep else []))
 

@@ -35,10 +35,11 @@ control() {
 run_beside_server() {
   [ -n "$1" ] || exec </dev/null
   unset HOLDFAST_IN_STAND_IN
-  [ -n "$2" ] || exec env "${@:3}"
-  [ -e /dev/ptmx ] || give_up "the script asks $stand_in for a terminal, and this sandbox has none"
+  [[ -z $2 || -e /dev/ptmx ]] || give_up "the script asks $stand_in for a terminal, and this sandbox has none"
+  [ -z "$2" ] || set -- "$1" "$2" SHELL=/bin/bash script -qefE never -c "exec env $(printf '%q ' "${@:3}")" /dev/null
+  # As with the real client, the command writes to a pipe, and another program to the file. That one has the client's name.
   set -o pipefail
-  SHELL=/bin/bash script -qefE never -c "exec env $(printf '%q ' "${@:3}")" /dev/null | cat
+  env "${@:3}" | HOLDFAST_IN_STAND_IN=yes "/run/holdfast/relays/$stand_in"
   exit
 }
 
