@@ -45,6 +45,9 @@ class Calls:
         names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]
         return self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
 
+    def terminals(self) -> list[Call]:
+        return self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
+
     def reader(self) -> Call:
         """Returns the call that takes the data out of the database."""
         return [*self.dumps(), *self.copies_of_data(), *self.of("sqlite3"), self.nowhere][0]

@@ -57,6 +57,8 @@ def first_stage(options: list[str]) -> Stage:
     if not Path(script).is_file() or not os.access(script, os.R_OK):
         raise CannotTest(f"{name}: {'it is no file that can be read' if script else 'there is no such file'}")
     installed.tracer()
+    if os.path.isfile(flags.restore) and Path(flags.restore).with_name("campaign.json").exists():
+        raise CannotTest(f"--restore {flags.restore}: copy it out of that folder, which the next try replaces")
     restore = command_of(flags.restore, []) if os.path.isfile(flags.restore) else flags.restore
     stage = Stage(script=os.path.abspath(script), save=command_of(script, arguments), restore=restore or f"exec {PROGRAMS}/restore.sh",
                   system=flags.system, covers=flags.covers or "database", sources=[os.path.abspath(script)],

@@ -148,7 +148,7 @@ def _wrong_dump(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
     narrowing = [option for option in _options(dump) if re.fullmatch(LEAVES_OUT_DATA.get(stage.family, ""), option)]
     if narrowing and "missing" in failure.code:
         return Mistake(dump, "A part of the database is not saved.", failure.wrong, f"Leave out {_spelt(narrowing)}.")
-    for call in calls.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) "):
+    for call in calls.terminals():
         if call.place == dump.place:
             return Mistake(call, "A terminal damages the dump.", failure.outcome(),
                            "A terminal turns each LF into CR LF, and mixes warnings into the data. Leave out `-t`.")

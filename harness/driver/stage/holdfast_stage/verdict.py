@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from holdfast_stage import source
+from holdfast_stage.calls import Calls
 from holdfast_stage.failure import Failure
 from holdfast_stage.layout import STAND_INS
 from holdfast_stage.mistakes import Mistake, mistake_of
@@ -119,6 +120,7 @@ def _not_tested(stage: Stage, backups: dict[str, Any], is_finished: bool) -> str
              "accounts (--covers=server)": has_login and stage.covers != "server",
              "the schema (--covers=database)": stage.covers == "rows",
              f"the copy in {_some(stage.not_restored)}": stage.not_restored,
+             "what `-t` does to definitions of several lines": is_finished and Calls(stage).terminals(),
              "deletion by age in S3": any(call.program in stage.s3_clients for call in stage.calls),
              "errors of the backup's disk": is_finished and "a write or sync fails" in untested,
              "a crash of the server": is_finished and "database crashed" in untested,
