@@ -157,7 +157,7 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     return true;
   }
   check::Violation violation = ViolationOf(one, *attempt);
-  if (violation.code.starts_with("restore.object-") || violation.code == "restore.position-behind") {
+  if (!violation.differences.empty()) {
     violation.facts.emplace_back("wrong_kinds", absl::StrJoin(attempt->comparison.wrong, ","));
   }
   const std::string& logged = attempt->restored.server_errors;
