@@ -157,6 +157,10 @@ class RemediesOfShells(InFolder):
         self.write(f'{SQLITE} ".backup {DATED}.db" || exit', '[ "$(date +%u)" != 7 ] || find /srv/saved -type f -mtime -30 -delete')
         self.assertIn("After night 6, no backup is left", self.call(1, "try", "backup.sh"))
 
+    def test_a_backup_beside_the_database_sees_the_wal_after_a_restore(self) -> None:
+        self.write(f'[ -s /srv/notes/notes.db ] && {SQLITE} ".backup /srv/notes/saved/$(date +%F).db"')
+        self.call(0, "try", "backup.sh")
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")

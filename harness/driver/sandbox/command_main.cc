@@ -48,8 +48,8 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
   }
   if (argv[kApart][0] == '1' && !process::MountOwnProc()) GiveUp("mounting /proc");
   for (const auto& [source, target] : CommandWatch::Options::FromText(argv[kOptions]).mounts) {
-    if (mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0 && errno != ENOENT)
-      GiveUp(target.c_str());
+    if (access(source.c_str(), F_OK) != 0) continue;
+    if (mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0) GiveUp(target.c_str());
   }
   const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
   ExposeCalls(argv[kWatched][0] == '1' ? ExposedCalls::kAll : ExposedCalls::kSyncs, to_watch);

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from holdfast_stage import clients, restore_script, source
 from holdfast_stage.first_stage import read_variables
+from holdfast_stage.formats import contents_of
 from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Process, Trace
@@ -63,6 +64,10 @@ class RestoreScript(InFolder):
         pattern = pattern_of("daily/db1_2023-03-08_Wednesday.gz", ["db1", "db2"])
         names = ["weekly/db1_week.10.2023-03-11.gz", "daily/db1_2024-04-12_Friday.gz", "daily/db2_2023-03-08_Wednesday.gz"]
         self.assertEqual(fnmatch.filter(names, pattern), names[:2])
+
+    def test_a_dump_that_only_mentions_tables_holds_no_database(self) -> None:
+        dump = self.file("mysql.sql", b"-- MariaDB dump\nINSERT INTO `stats` VALUES ('sample_orders'),\n('stock_1');\n")
+        self.assertEqual([content.databases for content in contents_of(Path(dump), str(self.folder))], [frozenset()])
 
     def test_it_takes_the_newest_complete_backup_through_all_layers(self) -> None:
         for name in ("stage", "it's saved"):

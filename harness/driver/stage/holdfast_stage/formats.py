@@ -95,8 +95,10 @@ def _of_file(name: str, data: bytes, steps: list[tuple[str, ...]]) -> Content:
         return Content(name, steps, _databases_in(data), has_oplog=b"\0oplog\0" in data)
     if name in SQL:
         steps += [("ends_with", ending) for ending in ENDINGS if ending.encode() in data[-300:]][:1]
-    databases = None if name == "sqlite-dump" else _databases_in(data)
+    # The rows of a system database name the tables of all others.
+    tables = b" ".join(re.findall(rb"(?m)^(?:CREATE TABLE|COPY|INSERT|REPLACE) [^(\n]*", data)) if name in SQL else data
+    databases = None if name == "sqlite-dump" else _databases_in(tables)
     return Content(name, steps, databases, has_schema=b"CREATE TABLE" in data,
                    has_rows=re.search(rb"COPY |(INSERT|REPLACE) [A-Z ]*INTO|TABLE DATA", data) is not None,
                    creates_database=name in SQL and b"\nCREATE DATABASE" in data,
-                   is_whole=0 not in (databases or ()) or (b"sample_values" in data and b"sample_orders" in data))
+                   is_whole=0 not in (databases or ()) or (b"sample_values" in tables and b"sample_orders" in tables))

@@ -113,6 +113,8 @@ def _add_folder(stage: Stage, folder: str, may_exist: bool = False) -> None:
 
 def _provide(stage: Stage, access: Access) -> None:
     path, name = access.path, os.path.basename(access.path)
+    if re.search(rf"(?m)^\s*(source|\.) .*{re.escape(name)}\W*$", source.code_of(stage.sources)):
+        return  # Only the user knows which variables it sets.
     if os.path.dirname(path).endswith("bin") or access.call == "execve":
         add(stage.program_paths, [path] if installed.find(name) or clients.family_of(name) else [])
     elif name.endswith(".cnf") or any(word.startswith("--defaults") and word.endswith(name) for word in access.process.arguments):
