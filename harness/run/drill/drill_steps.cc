@@ -100,7 +100,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (beside && drill.fault() == Drill::EXPIRY) model().OnExpiry(std::max(drill.keep(), 1U));
   if (procedure_.keeps > 0) model().OnExpiry(procedure_.keeps);
   const bool is_struck = NoteFault(drill, *done);
-  // Of equal failures in a row, the last one shows what all of them have left.
+  // If the next step repeats this fault, the restore waits for it, and then shows the harm of both.
   const auto& steps = record_->plan().steps();
   const bool comes_again = std::cmp_less(step_, steps.size()) &&
                            steps[static_cast<int>(step_)].SerializeAsString() == step.SerializeAsString();
