@@ -130,10 +130,15 @@ TEST_F(ServerTest, AFollowerThatTheLogCannotServeIsInstalled) {
     return true;
   };
   EXPECT_TRUE(Await(caught_up));
-  // An install brings a new generation of the store; replaying the log would not.
+  // Each install brings a new generation of the store; replaying the log would not. One that was offered while the
+  // follower was away can be older than the log, and a second one follows it.
   for (const RoutingTable::Tablet& tablet : routing_.Find(table_)->tablets) {
-    EXPECT_TRUE(
-        fs::exists(absl::StrCat(servers_->TableDirectory(away, table_), "/tablet-", Hex(tablet.target.tablet), "/2")));
+    std::set<std::string> generations;
+    for (const auto& entry : fs::directory_iterator(
+             absl::StrCat(servers_->TableDirectory(away, table_), "/tablet-", Hex(tablet.target.tablet)))) {
+      generations.insert(entry.path().filename());
+    }
+    EXPECT_THAT(generations, ::testing::Contains(::testing::AnyOf("2", "3")));
   }
   // Its rows are served when the other two can't form a majority without it.
   servers_->Kill(NodeId{1});
