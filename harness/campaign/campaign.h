@@ -55,8 +55,8 @@ class RunningCampaign {
   // Runs plans that must pass.
   absl::Status RunRegressions(const std::vector<NamedPlan>& plans);
   // Runs new random plans, for the rest of the time. For a user's backups, the list of faults comes first, unless the
-  // number of plans is limited; without a duration, nothing comes after it.
-  absl::Status RunNewPlans();
+  // number of plans is limited; without a duration, or if it is asked for, nothing comes after it.
+  absl::Status RunNewPlans(bool ends_with_list = false);
 
   // Writes the result, and returns it.
   Campaign Finish();
@@ -70,6 +70,11 @@ class RunningCampaign {
 
  private:
   using Clock = std::chrono::steady_clock;
+  static constexpr char kRegressions[] = "regressions";  // in place of a profile
+
+  static uint64_t Milliseconds(Clock::duration duration) {
+    return static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
+  }
 
   absl::Status Start();
   // Saves and publishes what a stage has come to.
