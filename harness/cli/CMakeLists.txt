@@ -4,7 +4,7 @@ holdfast_library(holdfast_cli
        history_file.cc hunt_command.cc investigate.cc load_trial.cc merge_command.cc minimize_command.cc
        nightly_command.cc plan_command.cc plan_runs.cc recipes_command.cc replay_command.cc report_command.cc run_command.cc stop_signal.cc
        system_options.cc systems_command.cc doctor_command.cc terminal.cc transaction_check.cc script_command.cc
-       script_diagnosis.cc try_command.cc
+       script_diagnosis.cc script_stage.cc try_command.cc
   DEPS holdfast_speed holdfast_picture holdfast_explain holdfast_report holdfast_check holdfast_transactions holdfast_driver_cluster holdfast_driver holdfast_history holdfast_intree holdfast_sim
        holdfast_process holdfast_campaign holdfast_run holdfast_generate holdfast_faults holdfast_plan CLI11::CLI11
        nlohmann_json::nlohmann_json absl::status absl::statusor absl::strings

@@ -19,6 +19,7 @@
 #include "harness/cli/common_options.h"
 #include "harness/cli/investigate.h"
 #include "harness/cli/kept_flags.h"
+#include "harness/cli/script_stage.h"
 #include "harness/report/report.h"
 #include "sut/base/prng.h"
 
@@ -116,7 +117,7 @@ absl::Status TakeStoredSettings(const CLI::App& command, CampaignFlags* flags) {
     flags->options.minimize_ms_max = state->minimize_ms_max();
   }
   TakeSystem(stored, &flags->system);
-  StoreSystem(flags->system, &flags->options.settings);
+  flags->system.stage = stored.use().stage().empty() ? kNoStage : stored.use().stage();
   if (IsProcesses(flags->system) && !IsGiven(command, "--plan-timeout")) {
     flags->options.pool.timeout_ms = kProcessTimeoutMs;
   }
@@ -205,6 +206,7 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
     plan::Setting* const pinned = settings->add_pinned();
     pinned->set_name(text.substr(0, sign));
     pinned->set_value(text.substr(sign + 1));
+    flags->system.settings[pinned->name()] = pinned->value();
   }
   if (!flags->system.system.empty()) {
     // Restores of other systems stop the whole cluster, and nothing but the replies tells the order of operations
@@ -226,7 +228,10 @@ absl::Status Complete(const CLI::App& command, CampaignFlags* flags) {
   settings->set_seed(*seed);
   KeepFlags(command, settings);
   if (absl::Status status = CheckProfiles(settings->profiles()); !status.ok()) return status;
-  return flags->resume ? TakeStoredSettings(command, flags) : absl::OkStatus();
+  absl::Status status = flags->resume ? TakeStoredSettings(command, flags) : absl::OkStatus();
+  if (status.ok()) status = ChooseStage(IsGiven(command, "--plan"), &flags->system);
+  StoreSystem(flags->system, settings);
+  return status;
 }
 
 absl::StatusOr<campaign::KnownCauses> LoadKnownCauses(const std::string& file) {
@@ -247,9 +252,6 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
                 const std::function<absl::Status(const campaign::Campaign&, const campaign::Settings&)>& print) {
   absl::StatusOr<campaign::KnownCauses> known = LoadKnownCauses(flags.known_file);
   if (!known.ok()) return Fail(known.status());
-  for (const plan::Setting& pinned : flags.options.settings.pinned()) {
-    flags.system.settings[pinned.name()] = pinned.value();
-  }
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags.system);
   if (!system.ok()) return Fail(system.status());
   if (absl::Status status = CheckPinned(flags.options.settings, system->get()->capabilities()); !status.ok())

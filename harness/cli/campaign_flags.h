@@ -46,7 +46,7 @@ void AddCampaignFlags(CLI::App* command, CampaignFlags* flags);
 void AddKnownOption(CLI::App* command, std::string* file);
 
 // Puts what the flags say together into `options`, and checks it. With --resume, the settings of the campaign in
-// `folder` count. Nothing is made.
+// `folder` count. A user's commands are rehearsed, but nothing is made.
 absl::Status Complete(const CLI::App& command, CampaignFlags* flags);
 
 absl::StatusOr<campaign::KnownCauses> LoadKnownCauses(const std::string& file);

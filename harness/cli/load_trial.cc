@@ -13,6 +13,7 @@
 #include "harness/campaign/findings/shared_use.h"
 #include "harness/campaign/text_file.h"
 #include "harness/cli/common_options.h"
+#include "harness/cli/script_stage.h"
 #include "harness/cli/systems_command.h"
 #include "harness/cluster/secrets.h"
 #include "harness/plan/validate.h"
@@ -20,9 +21,12 @@
 namespace holdfast::cli {
 namespace {
 
-absl::StatusOr<LoadedTrial> WithOpenSystem(const std::string& path, const SystemFlags& flags,
+absl::StatusOr<LoadedTrial> WithOpenSystem(const std::string& path, SystemFlags flags,
                                            const std::vector<std::string>& bugs) {
   if (absl::Status status = CheckBugs(bugs, flags.system); !status.ok()) return status;
+  if (HasStage(flags)) {
+    if (absl::Status status = ChooseStage(/*has_written_plans=*/true, &flags); !status.ok()) return status;
+  }
   absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags);
   if (!system.ok()) return system.status();
   LoadedTrial loaded;

@@ -11,6 +11,7 @@
 #include "harness/cli/common_options.h"
 #include "harness/cli/kept_flags.h"
 #include "harness/cli/plan_runs.h"
+#include "harness/cli/script_diagnosis.h"
 #include "harness/cli/terminal.h"
 
 namespace holdfast::cli {
@@ -31,11 +32,25 @@ struct RunFlags {
   PlanRuns plans;  // for --plan; a campaign takes --out and --verbose from it, too
 };
 
-// The causes come last, where they stay in sight.
-void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
+// A mistake ends the list, so most rows of the table would only say that they were not tested.
+void DropUntestedRows(campaign::Backups* backups) {
+  const auto is_untested = [](const campaign::Backups::Row& row) {
+    return row.state() == campaign::Backups::Row::NOT_TESTED;
+  };
+  for (auto* const rows : {backups->mutable_objects(), backups->mutable_situations()}) {
+    rows->erase(std::remove_if(rows->begin(), rows->end(), is_untested), rows->end());
+  }
+}
+
+// The causes come last, where they stay in sight. On a stage, the verdict on the script takes their place.
+void PrintResult(campaign::Campaign result, const campaign::ScriptVerdict& verdict, const RunFlags& flags) {
   constexpr int kCausesShownMax = 5;
   const std::string& folder = flags.campaign.folder;
-  std::string text = campaign::TerminalText(result, flags.plans.is_verbose);
+  const bool has_verdict = !verdict.headline().empty();
+  if (has_verdict) PrintScriptVerdict(verdict);
+  if (has_verdict && !flags.plans.is_verbose) DropUntestedRows(result.mutable_backups());
+  const bool is_short = has_verdict && HasStage(flags.campaign.system) && !flags.plans.is_verbose;
+  std::string text = is_short ? "" : campaign::TerminalText(result, flags.plans.is_verbose);
   if (!folder.empty()) absl::StrAppend(&text, "report: ", folder, "/report/index.html\n");
   if (!result.command().empty()) absl::StrAppend(&text, "repeat it: ", result.command(), "\n");
   const campaign::FaultList& list = result.backups().list();
@@ -43,6 +58,7 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
   if (!folder.empty() && (!result.interrupted().empty() || is_cut_short)) {
     absl::StrAppend(&text, "go on: holdfast run --resume --out=", campaign::ShellWord(folder), "\n");
   }
+  if (is_short) return PrintForPeople(text);
   int open = 0;
   for (const campaign::Cause& cause : result.causes()) {
     if (cause.state() != campaign::Cause::NEW && cause.state() != campaign::Cause::STILL_THERE) continue;
@@ -56,19 +72,46 @@ void PrintResult(const campaign::Campaign& result, const RunFlags& flags) {
   PrintForPeople(text);
 }
 
-int RunNewCampaign(const RunFlags& flags) {
+// Returns an empty verdict where the table says more.
+campaign::ScriptVerdict VerdictOnScript(const SystemFlags& flags, ScriptDiagnosis* diagnosis,
+                                        campaign::RunningCampaign* running) {
+  const campaign::Campaign result = running->Finish();
+  const bool has_findings = result.verdict() == campaign::Campaign::FINDINGS;
+  if (!has_findings && !(HasStage(flags) && result.verdict() == campaign::Campaign::PASS && result.causes().empty()))
+    return {};
+  diagnosis->AddOpenCauses(*running->state(), result);
+  campaign::ScriptVerdict verdict = diagnosis->Verdict(result).value_or(campaign::ScriptVerdict());
+  if (has_findings && verdict.mistakes().empty()) return {};
+  // A campaign that keeps an unfinished verdict is inconclusive, whereas this command passes at the end of --duration.
+  if (HasStage(flags) && (has_findings || verdict.is_finished()))
+    *running->state()->mutable_campaign()->mutable_script() = verdict;
+  return verdict;
+}
+
+int RunNewCampaign(RunFlags flags) {
   // Before anything is run: it would be a pity to notice at the end.
   if (absl::Status status = WriteOutput("--coverage", flags.coverage_file, "{}\n"); !status.ok()) return Fail(status);
-  const auto stages = [&flags](campaign::RunningCampaign* running) {
+  const SystemFlags& system = flags.campaign.system;
+  ScriptDiagnosis diagnosis(system.script.value_or(driver::Stage()));
+  campaign::ScriptVerdict verdict;
+  // The failures of one cause can have several lines. Which of them are known shows only at the end.
+  if (system.script && flags.campaign.known_file.empty()) {
+    flags.campaign.options.on_failure = [&diagnosis](const campaign::PendingFinding& failure) {
+      diagnosis.Add(failure);
+    };
+  }
+  const auto stages = [&](campaign::RunningCampaign* running) {
     // A list of faults has an end of its own.
     if (flags.has_default_duration && running->options().system->capabilities().can(plan::Ability::kDrills)) {
       running->state()->mutable_settings()->clear_duration_ms();
     }
-    if (absl::Status status = running->ReplayOpenCauses(); !status.ok()) return status;
-    return running->RunNewPlans();
+    absl::Status status = running->ReplayOpenCauses();
+    if (status.ok()) status = running->RunNewPlans();
+    if (status.ok() && system.script) verdict = VerdictOnScript(system, &diagnosis, running);
+    return status;
   };
-  const auto print = [&flags](const campaign::Campaign& result, const campaign::Settings& settings) {
-    PrintResult(result, flags);
+  const auto print = [&](const campaign::Campaign& result, const campaign::Settings& settings) {
+    PrintResult(result, verdict, flags);
     return WriteOutput("--coverage", flags.coverage_file, campaign::CoverageJson(result, settings.profiles()) + "\n");
   };
   return RunCampaign(flags.campaign, stages, print);
@@ -94,6 +137,10 @@ int Run(const CLI::App& command, RunFlags flags) {
         std::clamp(2 * static_cast<int64_t>(settings.duration_ms()), kSystemMinimizeMsMin, kSystemMinimizeMsMax);
     options.minimize_all_ms = options.minimize_ms_max;
   }
+  // The verdict on a stage names every mistake with its line, so nobody waits for smaller plans.
+  const bool is_staged = HasStage(campaign.system);
+  if (is_staged && !campaign.resume && command.count("--minimize-seconds") == 0) options.minimize_ms_max = 0;
+  if (is_staged && !campaign.resume && command.count("--repeat") == 0) options.repeats = 0;
   if (flags.keep_as_found) options.minimize_ms_max = 0;
   if (!flags.plans.paths.empty()) {
     flags.plans.bugs = campaign.bugs;
@@ -108,7 +155,7 @@ int Run(const CLI::App& command, RunFlags flags) {
   }
   // Somebody waits for the result. One finding is enough for that, except in another system, which may have several
   // defects, and the first one says nothing of the others.
-  options.failures_max = flags.keep_going.value_or(is_other_system ? UINT64_MAX : 1);
+  options.failures_max = flags.keep_going.value_or(is_other_system || is_staged ? UINT64_MAX : 1);
   options.broken_max = 0;
   options.investigates_last = true;
   return RunNewCampaign(flags);

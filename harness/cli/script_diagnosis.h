@@ -17,18 +17,27 @@ namespace holdfast::cli {
 
 class ScriptDiagnosis {
  public:
-  // The stage outlives the object.
-  explicit ScriptDiagnosis(const driver::Stage* stage) : stage_(stage) {}
+  // If the stage was not rehearsed, the lines of calls are looked up in the script's text.
+  explicit ScriptDiagnosis(const driver::Stage& stage) : stage_(stage.json) {}
 
-  // Returns a line for each mistake that no earlier failure has shown.
-  std::vector<std::string> Add(const campaign::PendingFinding& failure);
+  void Add(const campaign::PendingFinding& failure);
+  // Adds an example of each cause that fails the campaign.
+  void AddOpenCauses(const campaign::StoredCampaign& state, const campaign::Campaign& campaign);
+  // Returns a line for each mistake that it has not returned before.
+  std::vector<std::string> NewMistakes();
   absl::StatusOr<campaign::ScriptVerdict> Verdict(const campaign::Campaign& campaign) const;
 
  private:
-  const driver::Stage* const stage_;
+  const std::string stage_;
   std::string failures_;  // the plan, the violation and the cause of each, as lines of JSON
   std::set<std::string> shown_;
 };
+
+// Returns an empty verdict if none can be given.
+campaign::ScriptVerdict VerdictOfOneBackup(const driver::Stage& stage, const campaign::PendingFinding& once);
+
+// In GitHub Actions, annotations go to the standard error.
+void PrintScriptVerdict(const campaign::ScriptVerdict& verdict);
 
 }  // namespace holdfast::cli
 

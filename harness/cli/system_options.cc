@@ -121,14 +121,7 @@ absl::StatusOr<driver::BackupCommands> BackupCommandsOf(const SystemFlags& flags
     commands.sandbox->repositories.push_back(path);
   }
   if (flags.no_sandbox) commands.sandbox.reset();
-  if (flags.stage.empty()) return commands;
-  // Building a stage replaces programs of the machine.
-  if (flags.no_sandbox || !flags.writable.empty()) {
-    return absl::InvalidArgumentError("a stage is built only in a sandbox, so it excludes --no-sandbox and --writable");
-  }
-  const absl::StatusOr<driver::Stage> stage = driver::LoadStage(flags.stage);
-  if (!stage.ok()) return absl::InvalidArgumentError(absl::StrCat("--stage ", stage.status().message()));
-  return driver::WithStage(std::move(commands), *stage);
+  return HasStage(flags) && flags.script ? driver::WithStage(std::move(commands), *flags.script) : commands;
 }
 
 std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
@@ -146,9 +139,9 @@ std::optional<campaign::SystemUse> UseOf(const SystemFlags& flags) {
   use.set_durable(flags.durable);
   use.set_disk(flags.disk);
   *use.mutable_repositories() = {flags.repositories.begin(), flags.repositories.end()};
-  if (!flags.stage.empty()) {
-    const driver::StageFields stage = driver::LoadStage(flags.stage).value_or(driver::Stage()).fields;
-    use.set_stage(fs::absolute(flags.stage).string());
+  if (HasStage(flags) && flags.script) {
+    const driver::StageFields& stage = flags.script->fields;
+    use.set_stage(flags.stage);
     use.set_failed_nights(stage.failed_nights());
     use.set_spares_restore(!stage.restore_script().empty() && flags.restore == stage.restore());
   }
@@ -219,8 +212,12 @@ void AddBackupOptions(CLI::App* command, SystemFlags* flags) {
       command->add_flag("--durable", flags->durable, "A backup that has succeeded must survive a power loss"),
       command
           ->add_option("--stage", flags->stage,
-                       "Run your commands on the machine that `holdfast try` has found for them: its stage.json")
-          ->type_name("FILE")
+                       "Whether your commands get a machine that a rehearsal finds, or the stage.json of `holdfast "
+                       "try` [new, unless they were written for Holdfast]")
+          ->type_name("new|none|FILE")
+          ->transform([](const std::string& name) {
+            return name.empty() || name == kNewStage || name == kNoStage ? name : fs::absolute(name).string();
+          })
           ->needs(save)};
   for (CLI::Option* option : {save, restore}) option->group("Your own backups");
   for (CLI::Option* option : others) option->group("Your own backups");

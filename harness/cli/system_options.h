@@ -21,6 +21,10 @@
 
 namespace holdfast::cli {
 
+// These values of --stage name no file.
+inline constexpr char kNewStage[] = "new";
+inline constexpr char kNoStage[] = "none";
+
 struct SystemFlags {
   std::string cluster = "sim";
   bool is_own_cluster = false;  // the command asks for the cluster of this project, whatever a plan names
@@ -45,9 +49,12 @@ struct SystemFlags {
   std::string disk = {};
   std::string older = {};  // the folder with the chaos server of another build; empty: all nodes run the same one
   std::map<std::string, std::string> settings = {};  // that all plans of a campaign have
-  std::string stage = {};                            // the file that `holdfast try` has written
-  std::string cache = {};                            // as in driver::Node
+  std::string stage = {};                            // as --stage; empty: ChooseStage decides
+  std::optional<driver::Stage> script = {};  // what ChooseStage has learnt of the commands, also without a stage
+  std::string cache = {};                    // as in driver::Node
 };
+
+inline bool HasStage(const SystemFlags& flags) { return !flags.stage.empty() && flags.stage != kNoStage; }
 
 // The flags of a command that knows only the simulator.
 inline SystemFlags OwnCluster() {

@@ -13,6 +13,8 @@
 #include "harness/campaign/workers/isolated.h"
 #include "harness/cli/commands.h"
 #include "harness/cli/exit_code.h"
+#include "harness/cli/script_diagnosis.h"
+#include "harness/cli/script_stage.h"
 #include "harness/cli/stop_signal.h"
 #include "harness/cli/system_options.h"
 #include "harness/cli/terminal.h"
@@ -20,7 +22,6 @@
 #include "harness/driver/drill/preflight.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/driver/host/programs.h"
-#include "harness/plan/generate/drill_plans.h"
 #include "harness/process/user_namespace.h"
 
 namespace holdfast::cli {
@@ -84,20 +85,22 @@ struct TestFlags {
 };
 
 // Makes one backup of the sample database, and restores it.
-int TestBackupOnce(const SystemFlags& flags) {
-  const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags);
-  if (!system.ok()) return Fail(system.status());
-  campaign::Trial trial;
-  *trial.mutable_plan() = plan::GenerateDrillPlan(0, 0, {}, system->get()->capabilities());
-  trial.mutable_plan()->mutable_steps()->DeleteSubrange(1, trial.plan().steps_size() - 1);
-  StoreSystem(flags, &trial);
-  const auto report = campaign::RunIsolated(trial, {.system = system->get()},
-                                            {.timeout_ms = kProcessTimeoutMs, .should_stop = StopRequested});
-  if (!report.ok()) return Fail(report.status());
-  const run::Result& result = report->result();
+int TestBackupOnce(SystemFlags flags) {
+  if (absl::Status chosen = ChooseStage(/*has_written_plans=*/false, &flags); !chosen.ok()) return Fail(chosen);
+  const absl::StatusOr<campaign::PendingFinding> once = RunOneBackup(flags);
+  if (!once.ok()) return Fail(once.status());
+  const run::Result& result = once->result();
   if (result.verdict() == run::Result::BROKEN) return Fail(campaign::ErrorOf(result));
   const bool is_good = result.verdict() == run::Result::PASS;
   const bool is_unknown = result.verdict() == run::Result::UNKNOWN;
+  const ExitCode code = is_good ? kExitPass : is_unknown ? kExitInconclusive : kExitFinding;
+  if (flags.script) {
+    const campaign::ScriptVerdict verdict = VerdictOfOneBackup(*flags.script, *once);
+    if (!verdict.mistakes().empty() || (HasStage(flags) && verdict.is_finished())) {
+      PrintScriptVerdict(verdict);
+      if (HasStage(flags)) return code;
+    }
+  }
   absl::PrintF("%-18s %-6s %s\n%s%s%s", flags.recipe.empty() ? "--save, --restore" : "--recipe",
                is_good      ? "ok"
                : is_unknown ? "-"
@@ -105,7 +108,7 @@ int TestBackupOnce(const SystemFlags& flags) {
                is_good ? "one backup was restored and compared; `holdfast run` makes many, and adds faults" : "",
                campaign::LimitsText(result), campaign::ViolationsText(result),
                campaign::BackupsText(campaign::BackupsOf(result.drill())));
-  return is_good ? kExitPass : is_unknown ? kExitInconclusive : kExitFinding;
+  return code;
 }
 
 int TestDriver(const TestFlags& flags) {
@@ -126,7 +129,7 @@ int TestDriver(const TestFlags& flags) {
     backup.nodes = flags.nodes;
     backup.work_dir = flags.work_dir;
     backup.system = flags.program;
-    backup.faults = "none";
+    backup.programs = flags.programs;
     const auto description = driver::DescribeSystem(*program, flags.arguments).value_or(driver::Description());
     if (!description.sample().empty()) return TestBackupOnce(backup);
     absl::StatusOr<driver::BackupCommands> commands = BackupCommandsOf(backup);

@@ -2,14 +2,11 @@
 // short verdict.
 
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <system_error>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "harness/campaign/output/script_verdict.h"
 #include "harness/campaign/output/summary_text.h"
 #include "harness/campaign/text_file.h"
 #include "harness/cli/campaign_flags.h"
@@ -17,7 +14,7 @@
 #include "harness/cli/common_options.h"
 #include "harness/cli/investigate.h"
 #include "harness/cli/script_diagnosis.h"
-#include "harness/cli/systems_command.h"
+#include "harness/cli/script_stage.h"
 #include "harness/cli/terminal.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/stage/rehearsal.h"
@@ -41,36 +38,23 @@ struct TryFlags {
   bool only_lists_needs = false;
 };
 
-absl::StatusOr<driver::Stage> FirstStage(const TryFlags& flags) {
-  if (!flags.system.programs.empty()) {
-    const absl::Status used = driver::UseProgramsOf(flags.system.programs).status();
-    if (!used.ok()) return absl::InvalidArgumentError(absl::StrCat("--programs ", used.message()));
-  }
-  std::vector<std::string> arguments = {"begin", "--restore=" + flags.restore, "--env-file=" + flags.env_file,
-                                        "--system=" + flags.system.system, "--covers=" + flags.system.covers};
+absl::StatusOr<driver::Stage> StageWithoutServer(const TryFlags& flags) {
+  std::vector<std::string> arguments = {"--restore=" + flags.restore, "--env-file=" + flags.env_file};
   for (const std::string& database : flags.databases) arguments.push_back("--database=" + database);
   arguments.emplace_back("--");
   arguments.insert(arguments.end(), flags.script.begin(), flags.script.end());
-  absl::StatusOr<driver::Stage> stage = driver::ParseStage(driver::AskStageProgram(arguments, ""));
-  if (!stage.ok()) return stage;
-  absl::Status status = driver::CheckUserCommand("the script", stage->fields.save());
-  status.Update(driver::CheckUserCommand("--restore", stage->fields.restore()));
-  return status.ok() ? driver::RehearseWithoutServer(*std::move(stage)) : status;
+  const absl::StatusOr<driver::Stage> first = FirstStage(flags.system, arguments);
+  return first.ok() ? driver::RehearseWithoutServer(*first, flags.system.work_dir) : first;
 }
 
 // Completes the flags with the system and the commands of the stage.
-absl::StatusOr<driver::Stage> FittingStage(const driver::Stage& first, SystemFlags* flags) {
+absl::StatusOr<driver::Stage> StageWithServer(const driver::Stage& first, SystemFlags* flags) {
   flags->system = first.fields.system();
-  const absl::StatusOr<std::string> program = DriverProgram(flags->system);
-  if (!program.ok()) return program.status();
   // ./dev installs there what Debian lacks.
   if (flags->programs.empty()) flags->programs = driver::FolderAboveProgram({"systems/" + flags->system + "/bin"});
-  driver::LiveSystem::Options live;
-  live.program = *program;
-  live.cache = flags->cache;
-  if (!flags->programs.empty()) live.programs = driver::UseProgramsOf(flags->programs).value_or("");
-  absl::StatusOr<driver::Stage> stage = driver::RehearseOnServer(first, live);
+  absl::StatusOr<driver::Stage> stage = FittingStage(first, *flags);
   if (!stage.ok()) return stage;
+  flags->script = *stage;
   flags->save = stage->fields.save();
   flags->restore = stage->fields.restore();
   flags->covers = stage->fields.covers();
@@ -82,7 +66,9 @@ absl::StatusOr<std::unique_ptr<campaign::CampaignFolder>> OpenEmptiedFolder(cons
   const campaign::FolderOptions options = FolderOptionsOf(CampaignFlags().disk_mib);
   auto folder = campaign::CampaignFolder::Open(path, options);
   if (!folder.ok() || !(*folder)->stored().has_campaign()) return folder;
-  if ((*folder)->stored().settings().use().stage().empty()) {
+  // The campaigns of other commands keep their flags.
+  if (const campaign::Settings& kept = (*folder)->stored().settings();
+      kept.use().stage().empty() || !kept.flags().empty()) {
     return absl::InvalidArgumentError("--out " + path + ": it holds another kind of campaign; name a new folder");
   }
   for (const char* part : {"findings", "found", "unknown"}) (*folder)->Remove(part);
@@ -114,33 +100,33 @@ absl::StatusOr<campaign::Campaign> RunListOnStage(const driver::Stage& stage, Tr
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags.system);
   if (!system.ok()) return system.status();
 
-  ScriptDiagnosis diagnosis(&stage);
+  ScriptDiagnosis diagnosis(stage);
   campaign::Options& options = flags.options;
   StoreSystem(flags.system, &options.settings);
   options.system = system->get();
   Watch(progress, &options);
   options.on_failure_that_waits = nullptr;
   options.on_failure = [&](const campaign::PendingFinding& failure) {
-    for (const std::string& line : diagnosis.Add(failure)) {
+    diagnosis.Add(failure);
+    for (const std::string& line : diagnosis.NewMistakes()) {
       progress->Clear();
       absl::FPrintF(stderr, "found %s\n", line);
     }
   };
   campaign::RunningCampaign running(folder->get(), options);
   absl::Status status = running.Begin();
-  if (status.ok()) status = running.RunNewPlans();
+  if (status.ok()) status = running.RunNewPlans(/*ends_with_list=*/true);
   const absl::StatusOr<campaign::ScriptVerdict> verdict = diagnosis.Verdict(running.Finish());
   if (status.Update(verdict.status()); !status.ok()) return status;
   *running.state()->mutable_campaign()->mutable_script() = *verdict;
   return running.Finish();
 }
 
-int PrintScriptVerdict(const campaign::Campaign& result, const TryFlags& flags) {
-  const campaign::ScriptVerdict& verdict = result.script();
-  absl::PrintF("%sReport: %s/report/index.html%s\n", campaign::ScriptVerdictText(verdict, HasColours()), flags.folder,
+int PrintResultOfTry(const campaign::Campaign& result, const TryFlags& flags) {
+  PrintScriptVerdict(result.script());
+  absl::PrintF("Report: %s/report/index.html%s\n", flags.folder,
                flags.restore.empty() ? "    Restore script: " + flags.folder + "/restore.sh" : "");
   if (flags.is_verbose) PrintForPeople("\n" + campaign::TerminalText(result, /*is_verbose=*/false));
-  if (std::getenv("GITHUB_ACTIONS") != nullptr) absl::FPrintF(stderr, "%s", campaign::GithubAnnotations(verdict));
   return ExitCodeOf(result.verdict());
 }
 
@@ -152,7 +138,7 @@ int TryScript(TryFlags flags) {
   }
   if (!CanWriteTo(flags.folder)) return Refuse("--out " + flags.folder + ": it can't be written");
   process::EnterUserNamespaceIfWanted().IgnoreError();
-  absl::StatusOr<driver::Stage> stage = FirstStage(flags);
+  absl::StatusOr<driver::Stage> stage = StageWithoutServer(flags);
   if (!stage.ok()) return Fail(stage.status());
   if (flags.only_lists_needs) {
     absl::PrintF("%s\n", stage->fields.system());
@@ -164,11 +150,11 @@ int TryScript(TryFlags flags) {
   flags.system.cache = (*cache)->directory();
   campaign::Progress progress(stderr, campaign::Progress::Where::kTerminal);
   progress.Show("rehearsal on " + stage->fields.system());
-  stage = FittingStage(*stage, &flags.system);
+  stage = StageWithServer(*stage, &flags.system);
   const absl::StatusOr<campaign::Campaign> result =
       stage.ok() ? RunListOnStage(*stage, flags, &progress) : stage.status();
   progress.Clear();
-  return result.ok() ? PrintScriptVerdict(*result, flags) : Fail(result.status());
+  return result.ok() ? PrintResultOfTry(*result, flags) : Fail(result.status());
 }
 
 // An entry of the list is a small plan already, and the verdict names the line, so findings are kept as they are.
@@ -196,7 +182,7 @@ void AddTryCommand(CLI::App& app, int* exit_code) {
   command->add_option("--env-file", flags->env_file, "Variables for the scripts, as lines of NAME=value")
       ->type_name("FILE");
   command->add_option("--system", flags->system.system, "The database system [the one whose tools the script runs]")
-      ->check(CLI::IsMember({"postgres", "mariadb", "mysql", "mongodb", "redis", "valkey", "sqlite"}));
+      ->check(CLI::IsMember(StagedSystems()));
   command
       ->add_option("--database", flags->databases,
                    "A database that the script must save; for SQLite and Redis, its file [those that it asks for]")

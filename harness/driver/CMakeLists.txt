@@ -82,6 +82,9 @@ function(holdfast_conformance_test system)
 endfunction()
 
 add_subdirectory(stage)
+# A run starts these programs many times, mostly where Python can't keep what it has compiled.
+execute_process(COMMAND ${HOLDFAST_PYTHON} -m compileall -q -l --invalidation-mode checked-hash . holdfast_sdk holdfast_stage
+                WORKING_DIRECTORY ${PROJECT_BINARY_DIR}/harness/cli)
 add_subdirectory(systems/etcd)
 add_subdirectory(systems/mariadb)
 add_subdirectory(systems/nats)

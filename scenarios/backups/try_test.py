@@ -121,6 +121,24 @@ class Sqlite(InFolder):
                 self.assertEqual(os.listdir(self.folder), ["backup.sh"])
 
 
+class OtherCommands(InFolder):
+    def test_run_gives_a_production_script_its_stage_and_the_short_verdict(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db"', "echo saved")
+        commands = ("--save=./backup.sh", '--restore=cp "$(ls /srv/saved/*.db | tail -n 1)" /srv/notes/notes.db')
+        self.assertRegex(self.call(0, "systems", "test", "sqlite", *commands), r"(?s)^backup.sh: no mistake found .*Tested: one backup")
+        self.call(1, "run", "--system=sqlite", *commands, "--keep-going=1", "--jobs=1", f"--out={self.out}")
+        output = self.call(1, "run", "--resume", f"--out={self.out}")
+        self.assertIn(f"backup.sh:2  {HIDDEN_DUMP}", output)
+        self.assertLessEqual(output.count("\n"), 30)
+        self.assertIn("another kind of campaign", self.call(2, "try", "backup.sh"))
+
+    def test_a_script_for_holdfast_keeps_its_machine_and_gets_its_line(self) -> None:
+        self.write("test ! -e /run/holdfast/run || exit", 'sqlite3 "$SQLITE_DATABASE" .dump >"$HOLDFAST_BACKUP/dump"')
+        output = self.call(1, "systems", "test", "sqlite", "--save=bash backup.sh",
+                           '--restore=sqlite3 $SQLITE_DATABASE <$HOLDFAST_BACKUP/dump')
+        self.assertRegex(output, "(?s)backup.sh:3  `.dump` does not save.*--restore +WRONG")
+
+
 class OrdinaryUser(InFolder):
     system, user = "postgres", "nobody"
 
@@ -161,6 +179,21 @@ class RemediesOfShells(InFolder):
         self.write(f'[ -s /srv/notes/notes.db ] && {SQLITE} ".backup /srv/notes/saved/$(date +%F).db"')
         self.call(0, "try", "backup.sh")
 
+    def test_a_hidden_failure_does_not_hide_a_deletion_in_the_script_that_cron_starts(self) -> None:
+        self.write("./save", shell="sh")
+        self.write("find /srv/saved -type f -mtime +3 -delete", f'{SQLITE} ".backup {DATED}.db"', "echo saved", name="save")
+        self.assertRegex(self.call(1, "try", "backup.sh"), f"(?s)2 mistakes.*save:2  Failed nights delete.*save:3  {HIDDEN_DUMP}")
+
+    def test_a_failure_ends_only_a_subshell(self) -> None:
+        self.write("echo notes | while read -r name; do", f'  {SQLITE} ".backup {DATED}.db"', "done", "echo saved")
+        self.find(3, HIDDEN_DUMP, "only a subshell")
+        self.mend(('.db"', '.db" || exit 1'), ("done", "done || exit 1"))
+
+    def test_the_status_of_a_substitution_is_lost(self) -> None:
+        self.write("set -e", f'export said=$({SQLITE} ".backup {DATED}.db")')
+        self.find(3, HIDDEN_DUMP, "Assign it by itself")
+        self.mend(("export ", ""), ('.db")', '.db") || exit 1'))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -187,14 +220,28 @@ class Uploads(InFolder):
                 self.find(4, "A failed upload is reported as a success.", "|| exit 1")
                 self.mend((upload, upload + " || exit 1"))
 
+    def test_objects_age(self) -> None:
+        need_abilities(str(HOLDFAST), "scripts that upload to S3")
+        by_listing = "s3cmd ls s3://saved | while read -r day _ _ it; do [[ $day > $(date -d -3days +%F) ]] || s3cmd del $it; done"
+        for deletion, upload in (("rclone delete --min-age 3d far:", "rclone copy $f far:"), (by_listing, "s3cmd put $f s3://saved/")):
+            with self.subTest(upload):
+                self.write("set -e; f=/tmp/$(date +%F).db", deletion, f'{SQLITE} ".backup $f"', upload)
+                self.find(3, "Failed nights delete the last good backup.", "only after")
+                self.mend((deletion, ""), (upload, f"{upload}; {deletion}"))
+
 
 class Postgres(InFolder):
     system = "postgres"
 
     def test_a_terminal(self) -> None:
-        self.write(f"docker exec -t wiki-db pg_dump -Fc wiki >{DATED}")
+        self.write(f"docker exec -t wiki-db pg_dump wiki >{DATED}")
         self.find(2, "A terminal damages the dump.", "Leave out `-t`")
         self.mend((" -t", ""))
+
+    def test_a_command_for_holdfast_gets_a_database_of_its_own_name(self) -> None:
+        commands = ("--save=pg_dump myapp | cat >$HOLDFAST_BACKUP/dump", "--restore=psql -qf $HOLDFAST_BACKUP/dump myapp")
+        self.assertIn("database myapp", self.call(0, "systems", "test", "postgres", *commands))
+        self.call(1, "systems", "test", "postgres", *commands, "--stage=none")
 
     def test_a_known_defect_of_the_tool(self) -> None:
         self.write("set -e", f"pg_dump -Fc shop >{DATED}", "echo done")

@@ -19,6 +19,7 @@
 #include "harness/driver/host/server_files.h"
 #include "harness/history/utf8.h"
 #include "harness/plan/drill_calls.h"
+#include "harness/plan/generate/fault_list.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::driver {
@@ -184,7 +185,7 @@ void DriverDrillSite::AwaitNewSecond() {
   }
 }
 
-absl::Status DriverDrillSite::RunAction(LoadedAction* action, Period* period) {
+absl::Status DriverDrillSite::RunAction(const plan::Step& step, LoadedAction* action, Period* period) {
   StagedMachine* const staged = system_->staged();
   staged != nullptr ? staged->BeginNight() : AwaitNewSecond();
   absl::Status status = action->Run(period);
@@ -198,6 +199,7 @@ absl::Status DriverDrillSite::RunAction(LoadedAction* action, Period* period) {
     command.ending += "; its messages differ from those of a good night";
     remarks_.insert("the script exits with 0 after some failures, and reports them only by its messages");
   }
+  if (may_have_failed && step.salt() == plan::kFailedNightSalt) command.succeeded = false;
   staged->EndNight(command.succeeded);
   return status;
 }
@@ -221,7 +223,7 @@ absl::StatusOr<DrillSite::Period> DriverDrillSite::Perform(uint32_t backup, cons
   LoadedAction run({system_.get(), repository_.get(), commands_.get(), &beside_, &last_transaction_, &counted_[action],
                     procedure_.archives && procedure_.has_timelines},
                    backup, possible);
-  if (status.ok()) status = RunAction(&run, &period);
+  if (status.ok()) status = RunAction(step, &run, &period);
   if (!status.ok()) return status;
   if (run.has_restarted_locked_server())
     remarks_.insert("after a backup the database took no writes until it was restarted");

@@ -101,7 +101,7 @@ class DriverDrillSite final : public DrillSite {
   std::string WhyImpossible(plan::Drill::Fault fault) const;
   void AwaitNewSecond();
   // Runs the action, on a stage as one night.
-  absl::Status RunAction(LoadedAction* action, Period* period);
+  absl::Status RunAction(const plan::Step& step, LoadedAction* action, Period* period);
   absl::Status Change(uint32_t commands, uint64_t salt, Period* period);
   absl::Status BringOriginalBack();
   absl::Status StartAsOriginal();

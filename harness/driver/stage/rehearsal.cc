@@ -16,6 +16,8 @@ namespace {
 
 // A client may wait for its server for a long time. What the script has not shown by then, it shows with a server.
 constexpr uint64_t kServerlessMsMax = 3'000;
+// But no server can start until the system is known.
+constexpr uint64_t kSystemlessMsMax = 30'000;
 
 absl::StatusOr<Stage> Learn(const Stage& stage, const RehearsedRun& run) {
   return ParseStage(AskStageProgram({"learn"}, stage.json + JsonLine(run)));
@@ -35,8 +37,8 @@ absl::StatusOr<Stage> RepeatRounds(Stage stage, const std::function<absl::Status
   return stage;
 }
 
-absl::StatusOr<Stage> RoundWithoutServer(const Stage& stage) {
-  const auto guard = RunGuard::Start({});
+absl::StatusOr<Stage> RoundWithoutServer(const Stage& stage, const std::string& work_parent) {
+  const auto guard = RunGuard::Start({.parent = work_parent, .guard_binary = ""});
   if (!guard.ok()) return guard.status();
   const std::string& directory = (*guard)->directory();
   const auto sandbox = Sandbox::Enter(directory, *WithStage({}, stage).sandbox);
@@ -47,14 +49,14 @@ absl::StatusOr<Stage> RoundWithoutServer(const Stage& stage) {
   StagedMachine machine(stage, directory);
   if (absl::Status built = machine.Build(/*network=*/-1); !built.ok()) return built;
   UserCommand::Options options{.command = stage.fields.save(),
-                               .environment = {(*guard)->mark(), "HOLDFAST_BACKUP=" + directory},
+                               .environment = {(*guard)->mark()},
                                .output_file = directory + "/output",
                                .is_apart = true};
   machine.BeginNight();
   machine.Prepare(/*restores=*/false, &options);
   absl::StatusOr<std::unique_ptr<UserCommand>> command = UserCommand::Start(options);
   if (!command.ok()) return command.status();
-  (*command)->Await(kServerlessMsMax);
+  (*command)->Await(stage.fields.system().empty() ? kSystemlessMsMax : kServerlessMsMax);
   if (!(*command)->health().ok()) return (*command)->health();
   command->reset();
   RehearsedRun run;
@@ -74,7 +76,7 @@ absl::StatusOr<CommandRun> RunNext(StageFields::Next next, DriverDrillSite* site
 }
 
 absl::StatusOr<Stage> RoundOnServer(const Stage& first, LiveSystem::Options options) {
-  options.backup = WithStage({}, first);
+  options.backup = WithStage(options.backup, first);
   absl::StatusOr<std::unique_ptr<LiveSystem>> system = LiveSystem::Create(options);
   if (!system.ok()) return system.status();
   RehearsedRun run;
@@ -106,7 +108,9 @@ absl::StatusOr<Stage> RoundOnServer(const Stage& first, LiveSystem::Options opti
 
 }  // namespace
 
-absl::StatusOr<Stage> RehearseWithoutServer(Stage stage) { return RepeatRounds(std::move(stage), RoundWithoutServer); }
+absl::StatusOr<Stage> RehearseWithoutServer(Stage stage, const std::string& work_parent) {
+  return RepeatRounds(std::move(stage), [&](const Stage& first) { return RoundWithoutServer(first, work_parent); });
+}
 
 absl::StatusOr<Stage> RehearseOnServer(Stage stage, const LiveSystem::Options& options) {
   return RepeatRounds(std::move(stage), [&options](const Stage& first) { return RoundOnServer(first, options); });

@@ -6,6 +6,8 @@
 #ifndef HARNESS_DRIVER_STAGE_REHEARSAL_H_
 #define HARNESS_DRIVER_STAGE_REHEARSAL_H_
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "harness/driver/host/live_system.h"
 #include "harness/driver/stage/stage.h"
@@ -13,7 +15,7 @@
 namespace holdfast::driver {
 
 // Runs the script without a server, which is quick, and shows its system and most of its names.
-absl::StatusOr<Stage> RehearseWithoutServer(Stage stage);
+absl::StatusOr<Stage> RehearseWithoutServer(Stage stage, const std::string& work_parent);
 
 // Returns a stage on which the script has made its backup in two nights. `options` has no commands yet.
 absl::StatusOr<Stage> RehearseOnServer(Stage stage, const LiveSystem::Options& options);

@@ -54,6 +54,10 @@ class Lines(InFolder):
         self.assertEqual(source.locate("gzip", [], [script]), (script, 4))
         self.assertEqual(source.locate("pg_dump", ["-s", "shop"], [script]), (script, 7))
 
+    def test_the_commands_of_a_line_are_told_apart(self) -> None:
+        self.assertEqual(source.commands_in("if A=1 sudo -u me pg_dump 'a|b' 2>&1 | gzip; then rm $(ls)"),
+                         [["pg_dump", "a|b", "2>&1"], ["gzip"], ["rm", "$"], ["ls"]])
+
     def test_of_two_equal_lines_neither_is_named(self) -> None:
         script = self.file("a.sh", b"gzip $a\ngzip $b\n")
         self.assertEqual(source.locate("gzip", ["x"], [script]), (script, 0))

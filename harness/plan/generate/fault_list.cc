@@ -31,6 +31,7 @@ constexpr uint32_t kNativeCommandsMeanwhile = 16;
 // The operations of a program are divided into at most so many kinds.
 constexpr size_t kKindsMax = 6;
 constexpr size_t kKindsMaxForOverlookedWrites = 16;
+constexpr size_t kKindsMaxInNights = 2;
 // Each situation has its first forms among these ranks.
 constexpr uint32_t kRankMaxOfFurtherSituations = 2;
 
@@ -222,7 +223,16 @@ std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t n
   std::ranges::move(KindsOf(kOpenDataCall, calls, kKindsMax), std::back_inserter(kinds));
   if (kinds.empty()) return {};
   const Drill::Call& reader = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
-  return std::vector<Step>(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, reader, 0));
+  std::vector<Step> steps(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, reader, 0));
+  for (Step& step : steps) step.set_salt(kFailedNightSalt);
+  return steps;
+}
+
+// A script often runs one program for each database. The kills tell whether it notices the failure of each run, and
+// the last writes whether the program does.
+size_t KindsMaxOf(const FaultRule& rule, bool may_be_fine, bool has_nights) {
+  if (has_nights && rule.fault != Drill::KILL && rule.fault != Drill::LAST_WRITE) return kKindsMaxInNights;
+  return rule.is_often_overlooked && may_be_fine ? kKindsMaxForOverlookedWrites : kKindsMax;
 }
 
 }  // namespace
@@ -280,9 +290,9 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
-      const bool is_fine = rule.is_often_overlooked && is_first_set && !restores;
+      const bool has_nights = counted.failed_nights > 0;
       const std::vector<Drill::Call> all =
-          KindsOf(rule.operation, calls, is_fine ? kKindsMaxForOverlookedWrites : kKindsMax);
+          KindsOf(rule.operation, calls, KindsMaxOf(rule, is_first_set && !restores, has_nights && !restores));
       if (all.empty()) continue;
       std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, set_, places);
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked;
@@ -291,7 +301,6 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
       // To a script, all failures of one program look alike, and each program is killed somewhere.
-      const bool has_nights = counted.failed_nights > 0;
       goes_on &= !has_nights || rank == 0 || rule.fault == Drill::KILL;
       for (const Drill::Call& kind : kinds) {
         std::vector<uint32_t> permilles = PermillesOf(rule.occurrences, samples_, kind.nth());

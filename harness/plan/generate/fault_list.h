@@ -31,6 +31,9 @@ namespace holdfast::plan {
 // A plan on a stage may have this setting. It names, with commas between them, the kinds of objects that the backup
 // loses even without a fault. They are not compared, so that one mistake does not hide all others.
 inline constexpr char kLostKindsSetting[] = "lost_kinds";
+// On a stage, a struck backup with this salt counts as failed whatever the script says. So a script that hides its
+// failures still shows what failed nights do to its older backups.
+inline constexpr uint64_t kFailedNightSalt = 0xfa11ed;
 
 // A run of a part of the history gives these counts.
 struct CountedHistory {

@@ -57,7 +57,7 @@ class Calls:
         parts = {part for file in self._stage.backup_files for part in file.split("/") if part}
         names = [os.path.basename(word.rstrip("/")) for word in call.arguments if not word.startswith("-")]
         if call.program == "find":
-            if call.arguments[0].startswith("/") and names[0] not in parts:
+            if "".join(call.arguments).startswith("/") and names[0] not in parts:
                 return False
             names = re.findall(r"(?<!!\0)(?<!-not\0)-i?name\0([^\0]+)", "\0".join(call.arguments)) or ["*"]
         return any(fnmatch.fnmatch(part, name) or pattern_of(part) == pattern_of(name) for part in parts for name in names)

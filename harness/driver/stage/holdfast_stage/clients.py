@@ -23,7 +23,7 @@ SHORT_WITH_VALUE = {"psql": "cdfvLoFPRThpU", "pg_dump": "fFjZeEnNStTdhpU", "pg_d
 LONG_WITH_VALUE = re.compile(
     r"host|port|user(name)?|pass|socket|db(name)?|database|uri|authentication\w+|file|format|jobs|command|execute|role|out|rdb|"
     r"(exclude-|ignore-)?(schema|table|database)(-data)?|encoding|result-file|protocol|default-character-set|max.allowed.packet|where|"
-    r"section|lock-wait-timeout|set|variable|owner|template|pgdata|checkpoint|wal-method|label|target-dir|collection|eval")
+    r"section|lock-wait-timeout|set|variable|owner|template|pgdata|checkpoint|wal-method|label|target-dir|collection|eval|cluster")
 
 
 @dataclass

@@ -16,13 +16,15 @@ class Failure:
         drills = [step["drill"] for step in plan["steps"]][:int(self.facts.get("step", 0)) or None]
         struck = [drill for drill in drills if {drill["fault"], drill["restore_fault"]} != {"NO_FAULT"}]
         self.night = sum(drill["action"] == "BACKUP" for drill in drills)
-        self.failed_nights = len(struck)
-        place = struck[0].get("call", {}) if struck else {}
-        self.program: str = place.get("program", "")  # that was struck
+        self.failed_nights = struck.count(struck[-1]) if struck else 0
+        place = struck[-1].get("call", {}) if struck else {}
+        # A random plan leaves it open which program is struck.
+        self.program: str = place.get("program") or "".join(re.findall(r"^(\S+) was killed", self.facts.get("fault", "")))
         self.shape: str = place.get("shape", "")  # of its file
         self.fault = re.sub(r",? at (step \d+ of the command|byte \d+)", "", self.facts.get("fault", ""))
+        self.summary: str = violation["summary"]
         # It says what is wrong with the restored database, without a word about the fault.
-        self.wrong: str = violation["summary"]
+        self.wrong = self.summary
         if self.fault:
             self.wrong = self.facts.get("message") or self.evidence[0]
         self.is_of_mixed_moments = "not of one moment" in self.wrong
@@ -37,4 +39,6 @@ class Failure:
             return f"{damaged[1].strip()} is incomplete or damaged"
         if "no complete backup matches" in text:
             return "no backup is left"
+        if self.wrong.startswith("the restore command fails"):
+            return "the restore fails: " + (self.wrong.partition(": ")[2] or "it prints nothing")
         return "the newest backup lacks what was written before that night" if self.is_too_old else self.wrong

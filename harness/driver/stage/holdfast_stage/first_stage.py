@@ -1,4 +1,4 @@
-"""Makes the stage with which a rehearsal begins, from the flags of `holdfast try`."""
+"""Makes the stage with which a rehearsal begins, from the flags of `holdfast try` or from --save and --restore."""
 from __future__ import annotations
 
 import argparse
@@ -8,7 +8,7 @@ import re
 import shlex
 from pathlib import Path
 
-from holdfast_stage import clients, installed, layout, source
+from holdfast_stage import clients, installed, layout, server_needs, source
 from holdfast_stage.stage import PROGRAMS, CannotTest, Stage
 
 VARIABLE = re.compile(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", re.ASCII)
@@ -46,25 +46,39 @@ def command_of(script: str, arguments: list[str]) -> str:
     return shlex.join([*(first[2:].split() if first.startswith("#!") else ["bash"]), *words])
 
 
-def first_stage(options: list[str]) -> Stage:
-    parser = argparse.ArgumentParser()
-    for flag in ("--restore", "--env-file", "--system", "--covers"):
-        parser.add_argument(flag, default="")
-    parser.add_argument("--database", action="append", default=[])
-    flags = parser.parse_args(options[:options.index("--")])
-    name, *arguments = options[options.index("--") + 1:]
+def _of_commands(save: str, restore: str) -> Stage:
+    source.COMMANDS |= {"--save": save, "--restore": restore}
+    sources = source.files_of("--save")
+    variables = set(re.findall(r"\b(?:HOLDFAST_[A-Z]+|SQLITE_DATABASE\b)", source.code_of([*sources, *source.files_of("--restore")])))
+    return Stage(script=sources[0], save=save, restore=restore, sources=sources, knows_holdfast=bool(variables),
+                 uses_plain_machine=bool(variables - {"HOLDFAST_BACKUP", "HOLDFAST_HOST", "HOLDFAST_PORT"}))
+
+
+def _of_script(restore: str, name: str, *arguments: str) -> Stage:
     script = name if os.path.exists(name) else installed.find(name)
     if not Path(script).is_file() or not os.access(script, os.R_OK):
         raise CannotTest(f"{name}: {'it is no file that can be read' if script else 'there is no such file'}")
     installed.tracer()
-    if os.path.isfile(flags.restore) and Path(flags.restore).with_name("campaign.json").exists():
-        raise CannotTest(f"--restore {flags.restore}: copy it out of that folder, which the next try replaces")
-    restore = command_of(flags.restore, []) if os.path.isfile(flags.restore) else flags.restore
-    stage = Stage(script=os.path.abspath(script), save=command_of(script, arguments), restore=restore or f"exec {PROGRAMS}/restore.sh",
-                  system=flags.system, covers=flags.covers or "database", sources=[os.path.abspath(script)],
-                  environment=read_variables(flags.env_file) if flags.env_file else {},
-                  given=[flag for flag, value in vars(flags).items() if value])
-    values = source.assignments(source.code_of(stage.sources)) | stage.environment
+    if os.path.isfile(restore) and Path(restore).with_name("campaign.json").exists():
+        raise CannotTest(f"--restore {restore}: copy it out of that folder, which the next try replaces")
+    restore = command_of(restore, []) if os.path.isfile(restore) else restore
+    return Stage(script=os.path.abspath(script), save=command_of(script, list(arguments)), restore=restore or f"exec {PROGRAMS}/restore.sh",
+                 sources=[os.path.abspath(script)])
+
+
+def first_stage(options: list[str]) -> Stage:
+    parser = argparse.ArgumentParser()
+    for flag in ("--save", "--restore", "--env-file", "--system", "--covers"):
+        parser.add_argument(flag, default="")
+    parser.add_argument("--database", action="append", default=[])
+    end = [*options, "--"].index("--")
+    flags = parser.parse_args(options[:end])
+    stage = _of_commands(flags.save, flags.restore) if flags.save else _of_script(flags.restore, *options[end + 1:])
+    stage.system, stage.covers = flags.system, flags.covers or "database"
+    stage.environment = read_variables(flags.env_file) if flags.env_file else {}
+    stage.given = [flag for flag, value in vars(flags).items() if value]
+    code = source.code_of(stage.sources)
+    values = {name: value for name, value in os.environ.items() if name in code} | source.assignments(code) | stage.environment
     stage.secrets = [value for variable, value in values.items() if SECRET_NAME.search(variable) and re.fullmatch(r"[^$/`]\S+", value)]
     for database in flags.database:
         if "/" in database or flags.system == "sqlite" or layout.DATA_FILE.search(database):
@@ -73,5 +87,6 @@ def first_stage(options: list[str]) -> Stage:
             stage.databases = list(dict.fromkeys(flags.database))
         else:
             raise CannotTest(f"--database {database}: a name has at most 63 letters, digits, blanks and any of _-.@")
+    server_needs.learn_system(stage, [])
     layout.complete(stage)
     return stage

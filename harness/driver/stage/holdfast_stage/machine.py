@@ -91,7 +91,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
              "database": stage.databases[0], "password": root_password, "data_folder": layout.data_folder(stage),
              "data_file": stage.data_file or "/var/lib/sqlite/database", "ends_at_sleep": str(stage.ends_at_sleep), "script": stage.script,
              "asks_last_save": "yes" * bool(re.search("(?i)last_?save", source.code_of(stage.sources))),
-             "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
+             "port": str(layout.PORTS.get(stage.family, 0)), "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
     lists = {"names": stage.names, "s3_clients": stage.s3_clients, "database_containers": stage.database_containers,
              "variables": [f"{name}={value}" for name, value in stage.environment.items()],
              "tracer": [installed.tracer(), *trace.OPTIONS, "-o", work_directory + "/stage/trace"] if is_rehearsal else []}

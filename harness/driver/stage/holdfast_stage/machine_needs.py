@@ -8,6 +8,7 @@ import grp
 import os
 import pwd
 import re
+import shlex
 from pathlib import Path
 
 from holdfast_stage import clients, installed, layout, source
@@ -15,15 +16,20 @@ from holdfast_stage.names import DATED, is_of_another_night, pattern_of
 from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, Stage, add
 from holdfast_stage.trace import Access, Process, Trace
 
-SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
 COPIES = ("cp", "mv", "rsync", "scp", "install")
 READERS = (*COPIES, "tar", "zip", "find", "ls", "df", "du", "cat", "stat", "realpath", "readlink", "test", "tr", "head", "chmod", "chown")
 NOT_OF_SCRIPTS = re.compile(r"/(proc|sys|dev|run/holdfast|usr/share|usr/lib/(?!postgresql)|etc/ld\.so)|.*/(locale|__pycache__)\b")
+ABSENCE = re.compile(r"(?i)no such|not (exist|found|open)|missing|can(not|'t)")
 LONG_SLEEPS_OF_LOOP = 3
 
 
 def _is_shell(stage: Stage, process: Process) -> bool:
-    return process.program in (*SHELLS, *(os.path.basename(path) for path in (*stage.sources, *stage.restore.split()[:1])))
+    return process.program in (*source.SHELLS, *(os.path.basename(path) for path in (*stage.sources, *stage.restore.split()[:1])))
+
+
+def _is_among_programs(access: Access) -> bool:
+    folder = os.path.dirname(access.path)
+    return folder.endswith(("bin", "shims")) or folder in access.process.environment.get("PATH", "").split(":")
 
 
 def _target_of_copy(process: Process) -> str:
@@ -65,6 +71,8 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
             _add_folder(stage, os.path.dirname(remote[1]) if os.path.splitext(remote[1])[1] else os.path.normpath(remote[1]))
     failed = [one for one in trace.accesses if one.error and not one.process.is_helper
               and not NOT_OF_SCRIPTS.match(one.path) and not one.path.startswith(skipped)]
+    # A script that gets along may mention a name for other reasons.
+    said = trace.errors + output if output else "\n".join(filter(ABSENCE.search, trace.errors.splitlines()))
     probes = []
     for one in failed:
         is_refused = one.error in ("EACCES", "EOVERFLOW", "EPERM")
@@ -85,9 +93,9 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
             _add_folder(stage, one.path)
         elif one.path.endswith((".s3cfg", "rclone.conf", ".aws/credentials")) and _is_shell(stage, one.process):
             stage.files[one.path] = ""
-        elif _is_complained_of(stage, one, trace.errors + output):
+        elif _is_complained_of(stage, one, said):
             _provide(stage, one)
-        elif _is_shell(stage, one.process) and not os.path.dirname(one.path).endswith(("bin", "shims")):
+        elif _is_shell(stage, one.process) and not _is_among_programs(one):
             probes.append(one)
     is_stuck = output and before == repr([stage.folders, stage.files])
     if is_stuck and probes and not any(clients.family_of(one.program) and one.time > probes[-1].time for one in trace.processes):
@@ -97,7 +105,7 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
 def _is_complained_of(stage: Stage, access: Access, said: str) -> bool:
     process = access.process
     is_reader = process.program in READERS or clients.family_of(process.program) or _is_shell(stage, process) or access.call == "execve"
-    is_program = os.path.dirname(access.path).endswith(("bin", "shims"))
+    is_program = _is_among_programs(access)
     name = access.path if is_program else os.path.basename(access.path)
     return bool(is_reader and re.search(rf"(?<![\w.-]){re.escape(name)}/?(?![\w/-]|\.\w)", said)
                 and (is_program or name in source.code_of(stage.sources) or any(name in word for word in process.arguments)
@@ -113,9 +121,12 @@ def _add_folder(stage: Stage, folder: str, may_exist: bool = False) -> None:
 
 def _provide(stage: Stage, access: Access) -> None:
     path, name = access.path, os.path.basename(access.path)
-    if re.search(rf"(?m)^\s*(source|\.) .*{re.escape(name)}\W*$", source.code_of(stage.sources)):
-        return  # Only the user knows which variables it sets.
-    if os.path.dirname(path).endswith("bin") or access.call == "execve":
+    code = source.code_of(stage.sources)
+    if re.search(rf"(?m)(^|[;&]|then)\s*(source|\.) .*({source.pattern_of(name, code)})\W*$", code) or ".env" in name:
+        # Only the user knows which variables it sets.
+        if stage.environment:
+            stage.files[path] = "".join(f"{variable}={shlex.quote(value)}\n" for variable, value in stage.environment.items())
+    elif _is_among_programs(access) or access.call == "execve":
         add(stage.program_paths, [path] if installed.find(name) or clients.family_of(name) else [])
     elif name.endswith(".cnf") or any(word.startswith("--defaults") and word.endswith(name) for word in access.process.arguments):
         stage.files[path] = f"[client]\nuser=backup\npassword={OWN_PASSWORD}\n"

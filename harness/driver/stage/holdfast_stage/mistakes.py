@@ -24,6 +24,9 @@ LEAVES_OUT_DATA = {"postgres": r"schema-only|s|(exclude-)?(schema|table)(-data)?
 SNAPSHOTS = {"mariadb": ("single-transaction", "Add `--single-transaction`."),
              "mongodb": ("oplog", "Dump a replica set as a whole, with `--oplog` and without `--db`.")}
 WORKAROUNDS = {"pg_dump-last-write": "Let a program write the file that notices this: `set -o pipefail; pg_dump ... | cat >FILE`."}
+# Only flags of `holdfast run` add these.
+OF_FURTHER_FAULTS = {"TWICE": "Two backups at once spoil each other."} | dict.fromkeys(
+    ("POWER", "POWER_AFTER"), "A backup that has succeeded does not survive a power loss.")
 USE_BACKUP = 'Use `sqlite3 FILE ".backup COPY"`.'
 DELETE_LATER = "Delete old backups only after the new one has succeeded."
 PIPE = r"(?<![|>])\|(?!\|)"
@@ -44,6 +47,8 @@ def mistake_of(stage: Stage, failure: Failure) -> Mistake:
         return Mistake(calls.reader(), "The backup meets a known defect of its tool.", defect, WORKAROUNDS.get(defect.split(":")[0], ""))
     if failure.code.startswith(("backup.changes", "backup.destroys", "database.")):
         return Mistake(calls.nowhere, "The original database is changed.", f"{failure.wrong}: {failure.evidence[0]}")
+    if title := OF_FURTHER_FAULTS.get(failure.facts.get("kind", "")):
+        return Mistake(calls.nowhere, title, failure.summary)
     if failure.needs_fault and failure.code.endswith("hides-failure"):
         return _hidden_failure(Calls(stage, restores=failure.code.startswith("restore.")), failure)
     if failure.needs_fault:
@@ -69,8 +74,10 @@ def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
             "upload" if any(re.fullmatch(UPLOADS, program) for program in programs) else "step")
     if call.restores and call.program == "psql" and not failure.program and "ON_ERROR_STOP" not in source.code_of([call.file]):
         remedy = "psql goes on after errors. Add `-v ON_ERROR_STOP=1`."
+    elif call.line and source.is_shell_script(call.file) and failure.facts.get("program_status") != "0":
+        remedy = _how_to_report(call)
     else:
-        remedy = _how_to_report(call) if call.line and failure.facts.get("program_status") != "0" else ""
+        remedy = ""
     return Mistake(call, f"A failed {what} is reported as a success.",
                    f"{failure.fault}, the script exited with 0, and {failure.outcome()}", remedy)
 
@@ -78,7 +85,9 @@ def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
 def _how_to_report(call: Call) -> str:
     """REQUIRES: the call's program has exited with an error."""
     code, lines = source.code_of([call.file]), source.lines_of(call.file)
-    line = lines.get(call.line, "")
+    program = source.pattern_of(call.program, code)
+    # A pipe that only makes an argument is not the call's own.
+    line = re.sub(r"`[^`]*`|\$\([^()]*\)", lambda inner: inner[0] if re.search(program, inner[0]) else "", lines.get(call.line, ""))
     following = next((text for number, text in lines.items() if number > call.line), "")
     is_tested = re.search(r"^\s*(el)?if\b|\|\||\$\?|PIPESTATUS", line) or re.search(r"\$\?|PIPESTATUS", following)
     has_errexit = re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code) or re.match(r"#!.* -\w*e", source.text_of(call.file))
@@ -86,7 +95,11 @@ def _how_to_report(call: Call) -> str:
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
     ends_script = re.search(r"\bexit +[^0]", code) if is_tested else (has_errexit and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
+    if call.is_in_subshell and not re.search(r"\$\(|`", re.split(program, line)[0]):
+        then, ends_script = then + ". That ends only a subshell, so test its status too", False
     ending = "." if ends_script else f", and {then}."
+    if re.match(r"\s*(for|local|export|declare|readonly|echo|done|mapfile)\b[^;]*([$<]\(|`)", line):
+        return "The status of this substitution is lost. Assign it by itself, with `set -o pipefail`: `value=$(...) || exit 1`."
     if re.search(PIPE_IN_INNER_SHELL, line) and "pipefail" not in line:
         return "The inner shell has its own options. Run the pipe with `bash -o pipefail -c`" + ending
     if re.search(r"PIPESTATUS\[\d\]", line + following):
@@ -99,9 +112,16 @@ def _how_to_report(call: Call) -> str:
 
 
 def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
-    by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch")]
+    # No object is old enough for these in a rehearsal.
+    removals_in_s3 = [Call("", [], path, number) for path in stage.sources for number, line in source.lines_of(path).items()
+                      if re.search(r"\bs3 +rm\b|\bs3cmd\b.* (del|rm) |delete-object", line)]
+    by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch"),
+              *calls.of(UPLOADS, "--min-age|--older-than"), *removals_in_s3]
     others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b")]
-    if failure.failed_nights > 1 and (by_age or others or "incomplete" not in failure.outcome()):
+    if any(copy.startswith("s3:") for copy in stage.restored):
+        by_age.sort(key=lambda call: call.program == "find")
+    has_one_name = any("*" not in copy for copy in stage.restored)
+    if failure.failed_nights > 1 and not has_one_name and (by_age or others or "incomplete" not in failure.outcome()):
         return Mistake([*by_age, *others, calls.nowhere][0], "Failed nights delete the last good backup.",
                        f"after a row of nights in which {failure.fault}, {failure.outcome()}", DELETE_LATER)
     title, cost = "A failed night spoils the last good backup.", f"{failure.fault}, and then {failure.outcome()}"
@@ -157,6 +177,10 @@ def _wrong_dump(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
 
 def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
     stops = calls.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or calls.of("stop")
+    # With its variables, a script has ways to hold the files still that its text does not show.
+    if stage.next != "DONE" and re.search(r"(?i)HOLDFAST_(STOP|IMAGE)|\block|fsyncLock|backup.sta|begin|append|aof",
+                                          source.code_of(stage.sources)):
+        return None
     if calls.dumps() or stops or not calls.copies_of_data():
         return None
     if stage.family != "redis":

@@ -104,6 +104,10 @@ def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
     if not own and not fnmatch.filter(stage.first_files, f"*/{pattern}"):
         words = set(re.findall(r"[^\W_]+", " ".join(stage.first_files)))
         pattern = pattern_of(re.sub(r"[^\W_]+", lambda word: word[0] if word[0] in words else "0", path[len(base) + 1:]), kept)
+    # A weekly backup may spell its date in another way.
+    wider = re.sub(r"\*[^/]*\*", "*", pattern)
+    if fnmatch.filter(stage.first_files, f"*/{wider}") == fnmatch.filter(stage.first_files, f"*/{pattern}"):
+        pattern = wider
     if own:
         return '"$BUCKETS"' if own[1] == "stage-buckets" else '"$HOLDFAST_BACKUP"', pattern
     fixed = os.path.dirname(pattern.partition("*")[0])

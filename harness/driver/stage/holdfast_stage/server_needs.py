@@ -6,7 +6,7 @@ import re
 from holdfast_stage import clients, installed, layout, source
 from holdfast_stage.clients import Request
 from holdfast_stage.stage import OWN_DATABASES, CannotTest, Login, Stage, add, distinct
-from holdfast_stage.trace import Trace
+from holdfast_stage.trace import Process, Trace
 
 # These tell the system of a script that runs none of its clients.
 HINTS = {"postgres": r"postgres|pgsql|PGDATA|\bpg_", "mariadb": "mysql|maria", "mongodb": "mongo", "redis": r"redis|valkey|\.rdb\b",
@@ -17,15 +17,15 @@ UNKNOWN_HOST = r"""(?:translate host name "|[Uu]nknown (?:MySQL )?server host '|
 NOT_OF_DATABASES = (0, 22, 25, 53, 80, 443, 465, 587)
 
 
-def learn_system(stage: Stage, trace: Trace) -> None:
+def learn_system(stage: Stage, processes: list[Process]) -> None:
     """What the script has run counts more than what it mentions."""
     if "system" in stage.given:
         return
     code = source.code_of(stage.sources)
-    run = distinct(clients.family_of(process.program) for process in trace.processes if "--version" not in process.arguments)
+    run = distinct(clients.family_of(process.program) for process in processes if "--version" not in process.arguments)
     if len(run) > 1:
         raise CannotTest(f"the script works with {' and '.join(run)}, and a stage has one server; try each part by itself")
-    said = "\n".join([code, stage.data_file, *stage.environment.values(), *(" ".join(process.arguments) for process in trace.processes)])
+    said = "\n".join([code, stage.data_file, *stage.environment.values(), *(" ".join(process.arguments) for process in processes)])
     counts = {family: len(re.findall(hint, said, re.IGNORECASE)) for family, hint in HINTS.items()}
     family = run[0] if run else max(counts, key=counts.__getitem__) if any(counts.values()) else ""
     if family == "mariadb":

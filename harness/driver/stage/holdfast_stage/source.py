@@ -2,10 +2,16 @@
 from __future__ import annotations
 
 import functools
+import os
 import re
+import shlex
 from collections.abc import Iterable
 
 BYTES_MAX = 1 << 20
+SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
+# The user's commands count as files with the names of their flags.
+COMMANDS: dict[str, str] = {}
+BEFORE_COMMAND = re.compile(r"^\s*(?:(?:if|elif|then|else|do|while|until|!|\{|exec|env|nice|time|sudo(?: -u \S+)?|\w+=\S*)\s+)*")
 ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
 ASSIGNMENT = re.compile(
@@ -15,6 +21,8 @@ ASSIGNMENT = re.compile(
 @functools.cache
 def text_of(path: str) -> str:
     """Returns an empty text for a file that can't be read, or is no text."""
+    if path in COMMANDS or not os.path.isfile(path):
+        return COMMANDS.get(path, "")
     try:
         with open(path, encoding="utf-8", errors="replace") as file:
             text = file.read(BYTES_MAX)
@@ -36,6 +44,33 @@ def lines_of(path: str) -> dict[int, str]:
         if not line.endswith(("\\", "|", "&&")):
             first = 0
     return lines
+
+
+def is_shell_script(path: str) -> bool:
+    first = text_of(path).partition("\n")[0]
+    return bool(re.search(rf"\b({'|'.join(SHELLS)})\b", first) if first.startswith("#!") else
+                text_of(path) and not path.endswith((".py", ".pl", ".rb", ".php", ".js", ".yaml", ".yml")))
+
+
+def commands_in(line: str) -> list[list[str]]:
+    """Returns the words of each simple command, from its program on."""
+    try:
+        parts = re.findall(r"""(?:"(?:[^"\\]|\\.)*"|'[^']*'|\\.|>&|[^"'|&;()`])+""", line)
+        return [words for part in parts if (words := shlex.split(BEFORE_COMMAND.sub("", part)))]
+    except ValueError:
+        return []
+
+
+def files_of(flag: str) -> list[str]:
+    """Returns the scripts that the command of this flag starts, the command itself, and the scripts that those name plainly."""
+    def named_in(text: str, folder: str) -> list[str]:
+        words = [text, *(word for line in text.splitlines() for words in commands_in(line) for word in words[:3])]
+        paths = [os.path.abspath(os.path.join(base, re.sub(r"^\$.*?/(?!\*)", "", word))) for word in words for base in ("", folder)]
+        return [path for path in paths if not path.startswith(("/usr/bin/", "/bin/"))
+                and (text_of(path).startswith("#!") or (path.endswith((".sh", ".bash", ".py")) and text_of(path)))]
+
+    scripts = named_in(text_of(flag), "")
+    return list(dict.fromkeys([*scripts, flag, *(path for one in scripts for path in named_in(code_of([one]), os.path.dirname(one)))]))
 
 
 def code_of(paths: Iterable[str]) -> str:

@@ -34,6 +34,7 @@ class Call(NamedTuple):
     arguments: list[str]
     file: str
     line: int  # 0: it is not known
+    is_in_subshell: bool = False
     restores: bool = False  # It is of the restore command.
 
     @property
@@ -48,11 +49,13 @@ class Stage:
     rounds: int = 0
 
     # What the user has said.
-    script: str = ""
+    script: str = ""  # "--save": that command starts no script
     save: str = ""
     restore: str = ""
     environment: dict[str, str] = field(default_factory=dict)
     given: list[str] = field(default_factory=list)  # the fields that flags have set
+    knows_holdfast: bool = False
+    uses_plain_machine: bool = False
 
     # The server.
     system: str = ""
@@ -96,6 +99,7 @@ class Stage:
     backup_files: list[str] = field(default_factory=list)
     moves: list[dict[str, str]] = field(default_factory=list)
     may_need_plain_folders: bool = False
+    needs_stage: bool = False
 
     @classmethod
     def from_json(cls, fields: dict[str, Any]) -> Stage:

@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-OPTIONS = ["-ff", "-ttt", "-xx", "-y", "-s", "2048", "-e", "abbrev=!execve", "-e", "signal=none", "-q",
+OPTIONS = ["-ff", "--seccomp-bpf", "-ttt", "-xx", "-y", "-s", "2048", "-e", "abbrev=!execve", "-e", "signal=none", "-q",
            "-e", "trace=%file,%process,connect,write,writev"]
 LINE = re.compile(r"([\d.]+) (\w+)\((.*)\) += (?:-1 (\w+)|(\d+))?")
 TEXT = re.compile(r'"([^"]*)"')
@@ -16,7 +16,7 @@ WRAPPER = re.compile(r"/shims/|env/libexec/")
 MAKES = ("mkdir", "creat", "rename", "link", "symlink", "mknod")
 
 
-@dataclass
+@dataclass(eq=False)
 class Process:
     """The run of one program, from its `execve` on, with its subshells and threads."""
 
@@ -26,6 +26,11 @@ class Process:
     environment: dict[str, str] = field(default_factory=dict)
     folder: str = ""
     status: int | None = None
+    parent: Process | None = None
+
+    def lineage(self) -> list[Process]:
+        """Returns this process, and then those that have led to it."""
+        return [self, *(self.parent.lineage() if self.parent else [])]
 
     @property
     def program(self) -> str:
@@ -79,7 +84,7 @@ class Trace:
                     continue
                 time, call, fields, error = float(found[1]), found[2], found[3], found[4] or ""
                 if call == "execve" and not error:
-                    process = self._begin(time, fields)
+                    process = self._begin(time, fields, process)
                 elif call in ("clone", "clone3", "fork", "vfork"):
                     self._parents[int(found[5] or 0)] = process
                 elif process.is_helper and process.program not in ("python", "python3", "aws", "s3cmd", "rclone", "mc"):
@@ -96,10 +101,10 @@ class Trace:
                 elif '"...' not in fields:
                     self.short_writes.append(_text("".join(TEXT.findall(fields))))
 
-    def _begin(self, time: float, fields: str) -> Process:
+    def _begin(self, time: float, fields: str, parent: Process) -> Process:
         path, words, variables = ([*map(_text, TEXT.findall(part))] for part in [*fields.split("["), "", ""][:3])
         environment = dict(variable.partition("=")[::2] for variable in variables)
-        self.processes.append(Process(time, "".join(path), words[1:], environment, environment.get("PWD", "")))
+        self.processes.append(Process(time, "".join(path), words[1:], environment, environment.get("PWD", ""), parent=parent))
         return self.processes[-1]
 
     def _connect(self, fields: str, error: str) -> None:

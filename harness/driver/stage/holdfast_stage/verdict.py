@@ -5,8 +5,7 @@ import os
 import re
 from typing import Any
 
-from holdfast_stage import source
-from holdfast_stage.calls import Calls
+from holdfast_stage import places, source
 from holdfast_stage.failure import Failure
 from holdfast_stage.layout import STAND_INS
 from holdfast_stage.mistakes import Mistake, mistake_of
@@ -16,6 +15,7 @@ SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mo
            "sqlite": "SQLite"}
 LINE_CHARACTERS_MAX = 400
 WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
+PREPARING = ("mkdir", "touch", "mktemp")
 WARNINGS_MAX = 2
 MISSED_SHARE_MAX = 0.1  # of the entries, if there is to be a pass
 
@@ -26,22 +26,27 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
         text = re.sub(rf"(?<![^\s'\"]){re.escape(os.getcwd())}/", "", stage.shown(text))
         return text if len(text) <= LINE_CHARACTERS_MAX else text[:LINE_CHARACTERS_MAX] + "..."
 
+    is_staged = stage.next == "DONE"
+    stage.calls = stage.calls if is_staged else places.written_calls(stage)
     found = _independent(stage, _certain(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)]))
     mistakes = [{"file": shown(one.call.file) or "--restore", "line": one.call.line, "title": one.title, "code": code,
                  "cost": shown(_sentence(one.cost)), "remedy": shown(one.remedy)} for code, one in found]
+    result = f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found"
+    name = os.path.basename(stage.script)
+    if not is_staged:  # The table and the evidence follow.
+        return {"headline": shown(f"{name}: {result}"), "setting": SYSTEMS[stage.system], "mistakes": mistakes}
     backups = campaign.get("backups", {"objects": [], "situations": []})
-    entries = backups.setdefault("list", {"is_whole": False, "done": 0, "entries": 0, "not_struck": 0})
+    entries = backups.setdefault("list", {"is_whole": "save" in stage.given, "done": 0, "entries": 0, "not_struck": 0})
     has_missed = entries["not_struck"] > entries["entries"] * MISSED_SHARE_MAX
     is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and not has_missed
     is_finished &= bool(mistakes) or campaign["verdict"] == "PASS"
     notes = [_sentence(note) for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
-    result = f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found"
     if not mistakes and not is_finished:
-        result = "no verdict"
+        result = "no mistake found so far" if "save" in stage.given else "no verdict"
         why = "Many faults did not strike, since the script does other things each night." if has_missed else "The list is not finished."
         notes.insert(0, why if campaign["verdict"] == "PASS" else campaign["headline"])
-    notes += [_assumed(stage), _tested(stage, campaign, backups), _not_tested(stage, backups, is_finished)]
-    return {"headline": shown(f"{os.path.basename(stage.script)}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
+    notes += [_assumed(stage), _tested(stage, campaign, backups), _not_tested(stage, backups, campaign["command"], is_finished)]
+    return {"headline": shown(f"{name}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
             "mistakes": mistakes, "notes": [shown(note) for note in notes if note], "is_finished": is_finished}
 
 
@@ -65,6 +70,9 @@ def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mista
             found.setdefault((mistake.call.place, mistake.title), (failure.code, mistake))
     located = {(code, one.call.file) for code, one in found.values() if one.call.line}
     kept = [(code, one) for code, one in found.values() if one.call.line or (code, one.call.file) not in located]
+    # A step that only prepares another one needs no test of its own once that one has it.
+    last = max((one.call.place for code, one in kept if code == "backup.hides-failure"), default=("", 0))
+    kept = [(code, one) for code, one in kept if not (one.call.program in PREPARING and one.call.place < last)]
     return sorted(kept, key=lambda pair: pair[1].call.place)
 
 
@@ -85,7 +93,7 @@ def _setting(stage: Stage, notes: list[str]) -> str:
     else:
         parts.append(f"database{'s' * (len(stage.databases) > 1)} {_some(stage.databases)}")
     if users := distinct(login.user for login in stage.logins if login.user != "default"):
-        parts.append(f"user {_some(users)}")
+        parts.append(f"user{'s' * (len(users) > 1)} {_some(users)}")
     return ", ".join(filter(None, parts))
 
 
@@ -106,23 +114,27 @@ def _tested(stage: Stage, campaign: dict[str, Any], backups: dict[str, Any]) -> 
     entries = backups["list"]
     counts = {count["name"]: int(count["times"]) for count in campaign["counts"]}
     kinds = sum(row["state"] in ("HELD", "FAILED") for row in backups["objects"])
-    return (f"Tested: {entries['done'] - entries['not_struck']} of {'' if entries['is_whole'] else 'at least '}{entries['entries']} "
-            f"faults and situations, {counts.get('snapshots asked', 0)} nights, {kinds} kinds of objects, "
+    if not campaign["started"]:
+        return f"Tested: one backup and its restore, {kinds} kinds of objects. `holdfast run` makes many, and adds faults."
+    done = (f"{entries['done'] - entries['not_struck']} of {'' if entries['is_whole'] else 'at least '}{entries['entries']} "
+            "faults and situations" if entries["entries"] else f"{campaign['plans']} plans")
+    return (f"Tested: {done}, {counts.get('snapshots asked', 0)} nights, {kinds} kinds of objects, "
             f"{counts.get('restores chaos', 0)} restores" + (f" of {_some(stage.restored)}." if stage.restored else "."))
 
 
-def _not_tested(stage: Stage, backups: dict[str, Any], is_finished: bool) -> str:
+def _not_tested(stage: Stage, backups: dict[str, Any], command: str, is_finished: bool) -> str:
     untested = [row["name"] for row in backups["situations"] if row["state"] == "NOT_TESTED"]
+    is_finished = is_finished and backups["list"]["entries"] > 0
     has_login = stage.system != "sqlite"
     cases = {"the other faults, so further mistakes may show": not is_finished,
+             "a program that is killed": is_finished and "backup tool killed" in untested,
              "faults whose operations did not come again": backups["list"]["not_struck"],
              "the real login and its privileges": has_login,
              "accounts (--covers=server)": has_login and stage.covers != "server",
              "the schema (--covers=database)": stage.covers == "rows",
              f"the copy in {_some(stage.not_restored)}": stage.not_restored,
-             "what `-t` does to definitions of several lines": is_finished and Calls(stage).terminals(),
-             "deletion by age in S3": any(call.program in stage.s3_clients for call in stage.calls),
+             "lifecycle rules of S3": any(call.program in stage.s3_clients for call in stage.calls),
              "errors of the backup's disk": is_finished and "a write or sync fails" in untested,
              "a crash of the server": is_finished and "database crashed" in untested,
-             "power loss": True}
+             "power loss": "--durable" not in command or "power lost afterwards" in untested}
     return f"Not tested: {'; '.join(case for case, applies in cases.items() if applies)}."

@@ -147,6 +147,8 @@ class Sample:
         with cluster.session_in(SAMPLE_DATABASE) as connection:
             query(connection, SCHEMA.replace("{trigger_events}", events))
             query(connection, ROWS)
+            if STAGE:  # In a plain dump, a terminal changes only the definitions that have several lines.
+                query(connection, """COMMENT ON TABLE "Back Office".invoices IS 'Amounts are\nin cents.'""")
             _make_logins(cluster)
             if self._covers != "server":
                 return

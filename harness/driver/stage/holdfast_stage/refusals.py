@@ -1,0 +1,75 @@
+"""Raises CannotTest if a run of the rehearsal shows that no stage fits the script, and says what would help."""
+from __future__ import annotations
+
+import collections
+import os
+import re
+
+from holdfast_stage import clients, layout, source
+from holdfast_stage.rehearsed_run import Run
+from holdfast_stage.stage import CannotTest, Stage
+from holdfast_stage.trace import Trace
+
+COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
+UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
+MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)
+MEND = "look whether it does so in production too"
+PROMPTS_MAX = 50
+
+
+def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -> CannotTest:
+    errors = [line for line in trace.errors.splitlines() if line.strip() and not line.startswith("+")]
+    said = [line for line in (*run.output().splitlines(), *errors) if COMPLAINT.search(line)]
+    last = (said[:1] or errors[-1:] or run.output().splitlines()[-1:] or [run.complaint * (not run.succeeded)])[0].strip()
+    unset = source.unset_variables(source.code_of(filter(source.is_shell_script, stage.sources)), os.environ | stage.environment)
+    if missing := MISSING_PROGRAM.search(trace.errors):
+        advice = f"install {missing[1] or missing[2]}, or name its folder with --programs"
+    elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
+        advice = "its arguments belong into --restore" if stage.next == "RESTORE" else "its arguments follow its name"
+    elif re.search(r"\broot\b(?!')|sudo", last) and os.geteuid() != 0:
+        advice = "run Holdfast as root"
+    elif unset and stage.next != "RESTORE" and advice != MEND:
+        advice = f"--env-file gives it variables, of which it lacks {', '.join(sorted(unset, key=lambda name: name not in last)[:6])}"
+    if "save" in stage.given:  # That command has neither --env-file nor --database.
+        advice = advice.replace("--env-file gives", "the environment gives") * ("--database" not in advice)
+    name = "the command of --restore" if stage.next == "RESTORE" else os.path.basename(stage.script)
+    return CannotTest(f"{name} {what}" + (f": {stage.shown(last)[:300]}" if last else "") + (f"; {advice}" if advice else ""))
+
+
+def _has_touched_server(stage: Stage, run: Run, trace: Trace) -> bool:
+    data = (run.work_directory + "/node-1/", *(str(mount["target"]) for mount in stage.mounts))
+    return bool(clients.requests_of(stage.family, trace) or any(one.path.startswith(data) for one in trace.accesses)
+                or any(port in (layout.PORTS.get(stage.family), *stage.ports) for _, port in trace.endpoints))
+
+
+def check_night(stage: Stage, run: Run, trace: Trace, has_backup: bool) -> None:
+    when = " in its second night" if stage.next == "SECOND_NIGHT" else ""
+    if not run.succeeded or MISSING_PROGRAM.search(trace.errors):
+        raise refusal(stage, run, trace, f"fails{when} without any fault",
+                      "--env-file, --database and --system correct what Holdfast has assumed")
+    if not _has_touched_server(stage, run, trace):
+        raise refusal(stage, run, trace, f"succeeds{when} without touching the server under test", "--system and --database name it")
+    if re.search(r"(?i)access denied|can't connect|unknown database|FATAL:|could not (connect|translate)|WRONGPASS|NOAUTH|auth\w* failed",
+                 re.sub(r".*(template0|_schema).*", "", trace.errors)):
+        raise refusal(stage, run, trace, "exits with 0, but does not get into the server under test", "--env-file gives it a login")
+    for process in trace.processes:
+        is_upload = process.program in stage.s3_clients and UPLOADING & set(process.arguments)
+        if process.status and (is_upload or process.program == "scp"):
+            raise refusal(stage, run, trace, f"exits with 0, but its {process.program} fails without any fault", MEND)
+    if not has_backup:
+        raise refusal(stage, run, trace, "exits with 0, but leaves no backup outside the server's own folder")
+
+
+def check_restore(stage: Stage, run: Run, trace: Trace) -> None:
+    """Any other failure of a restore is a finding."""
+    if re.search("(?i)resource busy", trace.errors):
+        raise refusal(stage, run, trace, "moves or removes the folder of the data, which is a mount point here", "let it empty the folder")
+    if MISSING_PROGRAM.search(trace.errors) or not _has_touched_server(stage, run, trace):
+        raise refusal(stage, run, trace, "does not reach the server under test", "it has to take the newest backup without asking")
+
+
+def check_prompts(stage: Stage, run: Run) -> None:
+    """A menu that gets no answer prints itself for ever."""
+    counts = collections.Counter(filter(str.strip, run.output().splitlines()))
+    if max(counts.values(), default=0) > PROMPTS_MAX and re.search(r"(?m)^\s*(read|select) ", source.code_of(stage.sources)):
+        raise CannotTest(f"{os.path.basename(stage.script)} asks for input again and again; try a script that pipes the answers into it")
