@@ -194,6 +194,11 @@ class RemediesOfShells(InFolder):
         self.find(3, HIDDEN_DUMP, "Assign it by itself")
         self.mend(("export ", ""), ('.db")', '.db") || exit 1'))
 
+    def test_a_script_of_an_image_gets_its_shell_and_its_variables(self) -> None:
+        self.write("set -o pipefail; source /etc/notes.env || exit", f"cp $NOTES {DATED}.db", shell="sh")
+        (self.folder / "env").write_text("NOTES=/srv/notes/notes.db")
+        self.assertIn("sh was bash", self.find(3, "The files of a running database are copied.", ".backup", "--env-file=env"))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")

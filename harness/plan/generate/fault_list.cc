@@ -170,8 +170,8 @@ std::string PlaceText(const Drill::Call& call) {
 }
 
 // Returns those kinds that need entries of this rule, and adds them and their programs to `places`.
-std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRule& rule, bool restores, ChoiceSet set,
-                                  std::set<std::string>* places) {
+std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRule& rule, bool restores,
+                                  bool wants_each_file, std::set<std::string>* places) {
   if (rule.is_once) return {};
   const std::string fault =
       absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault), rule.is_after ? " after " : " at ");
@@ -179,7 +179,7 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   std::erase_if(kinds, [&](const Drill::Call& kind) {
     const std::string program = absl::StrCat(fault, kind.program(), " ", kind.operation());
     programs.insert(program);
-    const bool is_wanted = set == ChoiceSet::kFirst || rule.is_often_overlooked || !places->contains(program);
+    const bool is_wanted = wants_each_file || !places->contains(program);
     return !is_wanted || !places->insert(fault + PlaceText(kind)).second;
   });
   places->merge(programs);
@@ -294,7 +294,9 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       const std::vector<Drill::Call> all =
           KindsOf(rule.operation, calls, KindsMaxOf(rule, is_first_set && !restores, has_nights && !restores));
       if (all.empty()) continue;
-      std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, set_, places);
+      // The files of another night may differ only in the name of the day.
+      const bool wants_each_file = !has_nights && (is_first_set || rule.is_often_overlooked);
+      std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, wants_each_file, places);
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked;
       if (kinds.empty() && (needs_each_rule || (needs_each_fault && is_due))) kinds = {MainKindOf(all, calls)};
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.

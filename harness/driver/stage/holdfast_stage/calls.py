@@ -64,13 +64,17 @@ class Calls:
 
     def struck(self, failure: Failure) -> Call:
         """Of several calls of the program, the fault's file tells which was meant. If it does not, the line is 0."""
+        if re.search(r"disk was full .*[./]logs?\b", failure.fault):  # It has stayed full, and has harmed a later program.
+            return self.nowhere
         calls = self.of(re.escape(failure.program))
         if not failure.program:  # The fault has struck the server.
             calls = [call for call in self.all if clients.family_of(call.program)][-1:]
         main = [*self.dumps(), *self.of(".*-cli", r"\b(bg)?save\b"), *self.of(UPLOADS, r"\b(cp|sync|put|copy\w*|move)\b")]
+        words = _words(failure.shape)
 
-        def rank(call: Call) -> tuple[int, bool]:
-            return len(_words(failure.shape) & _words(" ".join(call.arguments))), any(one.place == call.place for one in main)
+        def rank(call: Call) -> tuple[int, int, bool]:
+            written = [len(words & _words(path)) for path in call.written if failure.is_of_write]
+            return max(written, default=0), len(words & _words(" ".join(call.arguments))), any(one.place == call.place for one in main)
 
         best = max(calls, key=rank, default=self.nowhere)
         return best._replace(line=0) if any(rank(call) == rank(best) and call.place != best.place for call in calls) else best

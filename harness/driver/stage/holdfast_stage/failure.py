@@ -21,6 +21,7 @@ class Failure:
         # A random plan leaves it open which program is struck.
         self.program: str = place.get("program") or "".join(re.findall(r"^(\S+) was killed", self.facts.get("fault", "")))
         self.shape: str = place.get("shape", "")  # of its file
+        self.is_of_write = place.get("operation") in ("any-write", "append", "append-elsewhere", "create", "close", "rename", "link")
         self.fault = re.sub(r",? at (step \d+ of the command|byte \d+)", "", self.facts.get("fault", ""))
         self.summary: str = violation["summary"]
         # It says what is wrong with the restored database, without a word about the fault.

@@ -131,6 +131,8 @@ def _place_programs(stage: Stage) -> None:
         target = programs.get(os.path.basename(path)) or installed.find(os.path.basename(path))
         if target and not os.path.exists(path):
             _link(path, target)
+    if stage.sh_is_bash:
+        _link("/bin/sh", "/bin/bash")
     for name in SERVICES:
         _link(f"/etc/init.d/{name}", PROGRAMS + "/service")
 

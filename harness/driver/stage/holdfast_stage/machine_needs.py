@@ -168,6 +168,12 @@ def learn_names(stage: Stage, trace: Trace) -> None:
         add(stage.names, (name for name in names if re.fullmatch(r"(?!Up|[Rr]unning|healthy|true)\w[\w.-]*", name)))
 
 
+def learn_shell(stage: Stage, trace: Trace) -> None:
+    """The sh of Alpine and that of Red Hat know more than Debian's."""
+    stage.sh_is_bash |= bool(re.search(r': \d+: (set: Illegal option|(source|\[\[|function): not found|Bad subst|Syntax error: "\("|'
+                                       r"\[: .*unexpected operator)", trace.errors))
+
+
 def learn_loop(stage: Stage, trace: Trace, sleeps: str) -> None:
     """`sleeps` has the real time of each long sleep. The stand-in has ended the script at the last one."""
     times = [float(line) for line in sleeps.split()]

@@ -70,7 +70,8 @@ def _spelt(options: list[str]) -> str:
 def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
     call = calls.struck(failure)
     programs = [one.program for one in calls.on_line_of(call)]
-    what = ("restore" if call.restores else "dump" if any(map(clients.family_of, programs)) else
+    is_query = call.program in ("psql", "mysql", "mariadb") and all(dump.place != call.place for dump in calls.dumps())
+    what = ("restore" if call.restores else "query" if is_query else "dump" if any(map(clients.family_of, programs)) else
             "upload" if any(re.fullmatch(UPLOADS, program) for program in programs) else "step")
     if call.restores and call.program == "psql" and not failure.program and "ON_ERROR_STOP" not in source.code_of([call.file]):
         remedy = "psql goes on after errors. Add `-v ON_ERROR_STOP=1`."

@@ -9,6 +9,7 @@ from holdfast_stage.stage import PROGRAMS, Call, Stage, add
 from holdfast_stage.trace import Process, Trace
 
 LINE_VARIABLE = "HOLDFAST_LINE"  # stand_ins/lines.sh sets it.
+WRITTEN_MAX = 8
 SETTINGS = re.compile(r"\.(sh|bash|env|conf|config|cfg|ya?ml)$")
 
 
@@ -24,7 +25,8 @@ def traced_calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:
         if clients.family_of(process.program):
             files = [file for one in process.lineage() for file in (_told_place(one)[0], _script_of(one))]
             add(sources, (file for file in files if source.is_shell_script(file) and not clients.family_of(os.path.basename(file))))
-    return [Call(process.program, process.arguments, *_place(process, sources), restores) for process in processes]
+    return [Call(process.program, process.arguments, *_place(process, sources), restores, sorted(process.written)[:WRITTEN_MAX])
+            for process in processes]
 
 
 def written_calls(stage: Stage) -> list[Call]:

@@ -38,6 +38,7 @@ def learn(stage: Stage, run: Run) -> None:
     layout.complete(stage)
     machine_needs.learn_paths(stage, trace, run.work_directory, "" if has_backup or has_asked else run.output() + "\n")
     machine_needs.learn_real_backups(stage, trace)
+    machine_needs.learn_shell(stage, trace)
     machine_needs.learn_names(stage, trace)
     machine_needs.learn_loop(stage, trace, run.record("long-sleeps") if run.has_server else "")
     add(stage.s3_clients, (name for name in ("aws", "s3cmd", "rclone", "mc") if re.search(
@@ -69,9 +70,9 @@ def learn(stage: Stage, run: Run) -> None:
 def _machine_of(stage: Stage, with_server: bool = True) -> str:
     """Returns a text that changes if the machine has to be built anew."""
     logins = [login for login in stage.logins if login[:2] not in (("postgres", ""), ("root", ""), ("default", "holdfast"))]
-    return repr([stage.data_file, stage.folders, stage.files, stage.program_paths, stage.accounts, stage.names, *with_server * [
-        stage.databases, stage.idle_databases, logins, stage.replica_set, stage.mounts, stage.hosts, stage.addresses, stage.ports,
-        stage.sockets, stage.ends_at_sleep, stage.hidden, stage.s3_clients]])
+    return repr([stage.data_file, stage.folders, stage.files, stage.program_paths, stage.accounts, stage.names, stage.sh_is_bash,
+                 *with_server * [stage.databases, stage.idle_databases, logins, stage.replica_set, stage.mounts, stage.hosts,
+                                 stage.addresses, stage.ports, stage.sockets, stage.ends_at_sleep, stage.hidden, stage.s3_clients]])
 
 
 def _needs_stage(stage: Stage, calls: list[Call]) -> bool:

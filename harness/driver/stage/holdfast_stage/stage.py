@@ -4,7 +4,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, TypeVar
 
@@ -36,6 +36,7 @@ class Call(NamedTuple):
     line: int  # 0: it is not known
     is_in_subshell: bool = False
     restores: bool = False  # It is of the restore command.
+    written: Sequence[str] = ()  # some of the files that it has written
 
     @property
     def place(self) -> tuple[str, int]:
@@ -77,6 +78,7 @@ class Stage:
     files: dict[str, str] = field(default_factory=dict)  # with their content
     hidden: list[str] = field(default_factory=list)  # patterns of the user's real backups
     program_paths: list[str] = field(default_factory=list)  # The script looks for programs there that lie elsewhere here.
+    sh_is_bash: bool = False
     accounts: list[str] = field(default_factory=list)
     names: list[str] = field(default_factory=list)  # of containers, pods and remotes
     database_containers: list[str] = field(default_factory=list)

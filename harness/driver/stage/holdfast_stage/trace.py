@@ -27,6 +27,7 @@ class Process:
     folder: str = ""
     status: int | None = None
     parent: Process | None = None
+    written: set[str] = field(default_factory=set)  # the paths of these files
 
     def lineage(self) -> list[Process]:
         """Returns this process, and then those that have led to it."""
@@ -98,8 +99,10 @@ class Trace:
                     if said[-1].endswith("\n"):
                         self._errors.append((time, "".join(said)))
                         said = []
-                elif '"...' not in fields:
-                    self.short_writes.append(_text("".join(TEXT.findall(fields))))
+                else:
+                    process.written.update(map(_text, re.findall(r"^\d+<([\\\w]*)>", fields)))
+                    if '"...' not in fields:
+                        self.short_writes.append(_text("".join(TEXT.findall(fields))))
 
     def _begin(self, time: float, fields: str, parent: Process) -> Process:
         path, words, variables = ([*map(_text, TEXT.findall(part))] for part in [*fields.split("["), "", ""][:3])
@@ -123,6 +126,8 @@ class Trace:
         if not paths:
             return
         self.accesses.append(access._replace(path=paths[-1 if access.makes else 0]))
+        if access.makes:
+            process.written.add(paths[-1])
         if not access.error and access.call.startswith(("rename", "link")):
             self.moves.append((paths[0], paths[-1]))
         if not access.error and (access.call == "rmdir" or "AT_REMOVEDIR" in fields):

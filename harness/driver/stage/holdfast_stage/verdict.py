@@ -68,8 +68,8 @@ def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mista
         if failure.failed_nights <= 1 or all(code != failure.code for code, _ in found.values()):
             mistake = mistake_of(stage, failure)
             found.setdefault((mistake.call.place, mistake.title), (failure.code, mistake))
-    located = {(code, one.call.file) for code, one in found.values() if one.call.line}
-    kept = [(code, one) for code, one in found.values() if one.call.line or (code, one.call.file) not in located]
+    located = {(code, one.call.restores) for code, one in found.values() if one.call.line}
+    kept = [(code, one) for code, one in found.values() if one.call.line or (code, one.call.restores) not in located]
     # A step that only prepares another one needs no test of its own once that one has it.
     last = max((one.call.place for code, one in kept if code == "backup.hides-failure"), default=("", 0))
     kept = [(code, one) for code, one in kept if not (one.call.program in PREPARING and one.call.place < last)]
@@ -107,7 +107,8 @@ def _assumed(stage: Stage) -> str:
              "Provided": _some([*stage.folders, *stage.files, *stage.program_paths, *stage.data_folders]),
              "Hidden from the script": _some(stage.hidden), "Stand-ins": ", ".join(stand_ins)}
     sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]
-    return " ".join(sentences + (["One turn of its loop is a night."] if stage.ends_at_sleep else []))
+    others = {"One turn of its loop is a night.": stage.ends_at_sleep, "It has errors under Debian's sh, so sh was bash.": stage.sh_is_bash}
+    return " ".join([*filter(others.get, others), *sentences])
 
 
 def _tested(stage: Stage, campaign: dict[str, Any], backups: dict[str, Any]) -> str:
