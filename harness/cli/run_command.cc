@@ -82,6 +82,10 @@ campaign::ScriptVerdict VerdictOnScript(const SystemFlags& flags, ScriptDiagnosi
   diagnosis->AddOpenCauses(*running->state(), result);
   campaign::ScriptVerdict verdict = diagnosis->Verdict(result).value_or(campaign::ScriptVerdict());
   if (has_findings && verdict.mistakes().empty()) return {};
+  if (has_findings && result.resumed() > 0) {
+    verdict.add_notes(
+        "Mistakes from before --resume were not tried again. After a change to the script, leave that flag out.");
+  }
   // A campaign that keeps an unfinished verdict is inconclusive, whereas this command passes at the end of --duration.
   if (HasStage(flags) && (has_findings || verdict.is_finished()))
     *running->state()->mutable_campaign()->mutable_script() = verdict;

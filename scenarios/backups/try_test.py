@@ -132,6 +132,13 @@ class OtherCommands(InFolder):
         self.assertLessEqual(output.count("\n"), 30)
         self.assertIn("another kind of campaign", self.call(2, "try", "backup.sh"))
 
+    def test_load_and_repository_reach_the_stage(self) -> None:
+        self.write(f"{SQLITE} <<END", ".backup /srv/saved/a", "END", "sqlite3 /srv/saved/a 'DROP TABLE IF EXISTS mine'")
+        output = self.call(1, "systems", "test", "sqlite", "--save=./backup.sh", "--restore=cp /srv/saved/a /srv/notes/notes.db",
+                           "--repository=/srv/saved", f"--load={SQLITE} 'CREATE TABLE mine (a)'")
+        self.assertIn("mine is missing", output)
+        self.assertNotIn("warning", output)
+
     def test_a_script_for_holdfast_keeps_its_machine_and_gets_its_line(self) -> None:
         self.write("test ! -e /run/holdfast/run || exit", 'sqlite3 "$SQLITE_DATABASE" .dump >"$HOLDFAST_BACKUP/dump"')
         output = self.call(1, "systems", "test", "sqlite", "--save=bash backup.sh",
@@ -296,6 +303,10 @@ class Mariadb(InFolder):
                    f"  my-crm | gzip >{DATED}")
         self.assertIn("Add `--routines --events`", self.find(2, HIDDEN_DUMP, "pipefail"))
         self.mend(("my-crm", "--routines --events my-crm"), ("mysqldump", "set -o pipefail; mysqldump"))
+
+    def test_only_the_restore_names_the_database(self) -> None:
+        self.call(0, "systems", "test", self.system, "--save=mysqldump --single-transaction -AER >/var/backups/all",
+                  "--restore=mysql --one-database holdfast </var/backups/all")
 
     def test_a_dump_without_a_snapshot(self) -> None:
         self.write(f"mysqldump -uroot -pmade-up -RE --skip-lock-tables crm >{DATED}")

@@ -1,6 +1,7 @@
 #include "harness/driver/drill/preflight.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <functional>
 #include <iterator>
@@ -94,6 +95,15 @@ absl::StatusOr<std::string> MakeImage(DriverDrillSite* site, LiveSystem* system,
   return lost.empty() ? "" : absl::StrCat("a restart of the server changes the ", lost[0].id.Whole());
 }
 
+// On a stage, --load may name another database than the script does.
+void WarnIfUnchanged(const check::DatabaseState& sample, DriverDrillSite* site) {
+  const absl::StatusOr<check::DatabaseState> loaded = site->reader().Survey();
+  if (!loaded.ok() || !check::DifferencesBetween(*loaded, sample).empty()) return;
+  std::fputs(
+      "warning: --load has changed nothing in the databases that your script saves, so none of its data is compared\n",
+      stderr);
+}
+
 // Returns the image, why there is none, the milliseconds of the load, and then the objects of the plain sample.
 absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& hazards, const BeginStep& begin) {
   absl::StatusOr<std::unique_ptr<LiveSystem>> created = LiveSystem::Create(options);
@@ -107,6 +117,7 @@ absl::StatusOr<Texts> TryLoad(const LiveSystem::Options& options, const Texts& h
   begin("--load: running the command");
   if (status.ok()) status = site.Load();
   if (!status.ok()) return status;
+  if (options.backup.stage) WarnIfUnchanged(*sample, &site);
 
   const std::string image = system->guard().directory() + "/image";
   absl::StatusOr<std::string> why_none = "";

@@ -204,8 +204,7 @@ absl::Status UserBackup::Begin(Task task, Hooks hooks) {
                                .disk = task_.disk,
                                .answer_file = task_.folder.empty() ? PathOf("answer") : "",
                                .mark = Mark()};
-  if (system_->staged() != nullptr && task_.job != Job::kOther)
-    system_->staged()->Prepare(task_.job == Job::kRestore, &options);
+  if (system_->staged() != nullptr) system_->staged()->Prepare(task_.job == Job::kRestore, &options);
   auto command = UserCommand::Start(options);
   if (!command.ok()) return command.status();
   command_ = *std::move(command);

@@ -54,12 +54,24 @@ struct MessageCounts {
   size_t lines_max = 0;  // of one night
 };
 
+// Returns whether the same lines were sent with gaps, as where `du` has found no file. That alerts nobody.
+bool HasOnlyGaps(const MessageCounts& now, const MessageCounts& good) {
+  static const RE2 praise("(?i)nonzero|succe|complet|finish|^(ok|done|true|up)$");
+  const auto is_known = [&good](const auto& word) { return good.words.contains(word.first); };
+  const auto is_lost_praise = [&now](const auto& word) {
+    return !now.words.contains(word.first) && RE2::PartialMatch(word.first, praise);
+  };
+  return now.lines_max == good.lines_max && std::ranges::all_of(now.words, is_known) &&
+         std::ranges::none_of(good.words, is_lost_praise);
+}
+
 }  // namespace
 
 bool DiffersFromGoodNights(const std::string& sent, const std::vector<std::string>& good_nights) {
   static const RE2 alarm("(?i)nonzero|fail|error|fatal|warn|abort|kill");
   const MessageCounts good(good_nights);
   const MessageCounts now({sent});
+  if (HasOnlyGaps(now, good)) return false;
   for (const auto& [line, nights] : good.lines) {
     if (nights == good_nights.size() && !now.lines.contains(line)) return true;
   }

@@ -40,5 +40,10 @@ TEST(SentMessagesTest, OtherWordsAnotherStatusAndSilenceReportAFailure) {
   EXPECT_TRUE(DiffersFromGoodNights("curl: ping/start\n", {"curl: ping/start\ncurl: ping\n"}));
 }
 
+TEST(SentMessagesTest, AGapInTheNewsOfASuccessIsNoReport) {
+  EXPECT_FALSE(DiffersFromGoodNights("Saved: \n", {"Saved: 4K /srv/a.db\n", "Saved: 8K /srv/a.db\n"}));
+  EXPECT_TRUE(DiffersFromGoodNights("backup\n", {"backup ok\n", "backup ok\n"}));
+}
+
 }  // namespace
 }  // namespace holdfast::driver

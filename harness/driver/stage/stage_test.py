@@ -9,9 +9,12 @@ import unittest
 from pathlib import Path
 
 from holdfast_stage import clients, restore_script, source
+from holdfast_stage.failure import Failure
 from holdfast_stage.first_stage import read_variables
 from holdfast_stage.formats import contents_of
+from holdfast_stage.mistakes import mistake_of
 from holdfast_stage.names import pattern_of
+from holdfast_stage.places import written_calls
 from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Process, Trace
 
@@ -61,6 +64,26 @@ class Lines(InFolder):
     def test_of_two_equal_lines_neither_is_named(self) -> None:
         script = self.file("a.sh", b"gzip $a\ngzip $b\n")
         self.assertEqual(source.locate("gzip", ["x"], [script]), (script, 0))
+
+
+class Remedies(InFolder):
+    def remedy_of(self, code: str, summary: str, *lines: str, **facts: str) -> str:
+        script = self.file(f"{len(os.listdir(self.folder))}.sh", "\n".join(lines).encode())
+        stage = Stage(system="postgres", sources=[script])
+        stage.calls = written_calls(stage)
+        violation = {"code": code, "summary": summary, "evidence": [summary],
+                     "facts": [{"name": name, "text": text} for name, text in facts.items()]}
+        return mistake_of(stage, Failure({"steps": []}, violation, {"resembles": []})).remedy
+
+    def test_only_an_exit_in_the_branch_of_the_failure_counts(self) -> None:
+        for branch, lacks_exit in (("echo failed", True), ("exit 1", False), ("die", False)):
+            remedy = self.remedy_of("backup.hides-failure", "", "die() { exit 1; }", "pg_dump a | gzip", f"if (($?)); then {branch}; fi",
+                                    "cd a || exit 1", kind="KILL", fault="pg_dump was killed")
+            self.assertEqual(("pipefail" in remedy, "exit 1" in remedy), (True, lacks_exit), branch)
+
+    def test_an_exclusion_is_blamed_only_for_its_own_table(self) -> None:
+        for table, remedy in (("visits", "Leave out `-T`."), ("orders", "")):
+            self.assertEqual(self.remedy_of("restore.object-missing", f"{table} is missing", "pg_dump -T visits shop"), remedy)
 
 
 class RestoreScript(InFolder):

@@ -5,7 +5,7 @@ import fnmatch
 import os
 import re
 
-from holdfast_stage import clients
+from holdfast_stage import clients, source
 from holdfast_stage.failure import Failure
 from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import Call, Stage
@@ -13,6 +13,7 @@ from holdfast_stage.stage import Call, Stage
 COPIES = "cp|tar|rsync|zip|gzip|cat|scp|dd|aws|s3cmd|rclone"
 UPLOADS = "aws|s3cmd|rclone|mc|scp"
 DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
+SQLITE_DUMP = r"(?<![\w})*])\.(backup|dump|clone)\b|vacuum into"
 WITH_ROWS = r"^(?!(.* )?(-g|--(globals|roles|schema)-only|--no-data)\b)"
 
 
@@ -38,8 +39,8 @@ class Calls:
         return [one for one in self.all if call.line and one.place == call.place] or [call]
 
     def dumps(self) -> list[Call]:
-        return (self.of(DUMPS, WITH_ROWS) or self.of(DUMPS) or self.of("sqlite3", r"\.(backup|dump|clone)|vacuum into")
-                or self.of(".*-cli", "--rdb"))
+        return (self.of(DUMPS, WITH_ROWS) or self.of(DUMPS) or self.of("sqlite3", SQLITE_DUMP) or self.of(".*-cli", "--rdb")
+                or (self.of("sqlite3") if re.search(SQLITE_DUMP, source.code_of(self._stage.sources), re.IGNORECASE) else []))
 
     def copies_of_data(self) -> list[Call]:
         names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]

@@ -64,6 +64,7 @@ def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
 def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) -> None:
     """`output` is all that the script has printed if it has made no backup. It then also gets what it has only looked for."""
     made = {one.path for one in trace.accesses if one.makes and not one.error}
+    own = {one.path for one in trace.accesses if one.makes}  # The script has at least tried to make these.
     skipped = (work_directory, *(str(mount["target"]) for mount in stage.mounts), *filter(None, [stage.data_file]))
     before = repr([stage.folders, stage.files])
     for process in trace.processes:
@@ -87,7 +88,7 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
             if target.endswith("/") or (os.path.splitext(source_name)[1] in (".gz", ".sql", ".tgz", ".zip", ".dump", ".rdb", ".db")
                                         and re.search(r"(?i)(backup|archive|s$)[^./]*$", target) and "." not in os.path.basename(target)):
                 _add_folder(stage, one.path, True)
-        elif one.path in made or os.path.lexists(one.path) or DATED.search(one.path.removeprefix(os.getcwd())):
+        elif one.path in own or os.path.lexists(one.path) or DATED.search(one.path.removeprefix(os.getcwd())):
             continue
         elif one.call == "chdir":
             _add_folder(stage, one.path)

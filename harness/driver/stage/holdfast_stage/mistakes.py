@@ -83,6 +83,16 @@ def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
                    f"{failure.fault}, the script exited with 0, and {failure.outcome()}", remedy)
 
 
+def _test_exits(call: Call) -> bool:
+    """Returns whether the test of the call's status leads to an `exit`, itself or through a function."""
+    rest = [text for number, text in source.lines_of(call.file).items() if number >= call.line]
+    opening = re.search(r"\bif\b|\{$", "\n".join(rest[:1] if "||" in rest[0] else rest[:3]), re.MULTILINE)
+    branch = re.split(r"(?m)\bfi\b|^\s*\}", "\n".join(rest))[0] if opening else "\n".join(rest[:2])
+    functions = re.findall(r"(?ms)^(?:function +)?(\w+) *(?:\(\))?\s*\{(.*?)(?:^|; *)\}", source.code_of([call.file]))
+    bodies = [body for name, body in functions if re.search(rf"\b{name}\b", branch)]
+    return any(re.search(r"\bexit +[^0]", text) for text in (branch, *bodies))
+
+
 def _how_to_report(call: Call) -> str:
     """REQUIRES: the call's program has exited with an error."""
     code, lines = source.code_of([call.file]), source.lines_of(call.file)
@@ -94,7 +104,7 @@ def _how_to_report(call: Call) -> str:
     has_errexit = re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code) or re.match(r"#!.* -\w*e", source.text_of(call.file))
     switches = re.findall(r"([-+])\w*o pipefail", "\n".join(text for number, text in lines.items() if number <= call.line))
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
-    ends_script = re.search(r"\bexit +[^0]", code) if is_tested else (has_errexit and "&&" not in line) or not following
+    ends_script = _test_exits(call) if is_tested else (has_errexit and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
     if call.is_in_subshell and not re.search(r"\$\(|`", re.split(program, line)[0]):
         then, ends_script = then + ". That ends only a subshell, so test its status too", False
@@ -138,7 +148,7 @@ def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
 # --- Mistakes that need no fault. Each function returns None if the failure is not of its kind.
 
 def _omission(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
-    if "sqlite-dump" in stage.formats and re.search("user_version|application_id", failure.wrong):
+    if re.search("user_version|application_id", failure.wrong) and re.search(r"""[ "'\n]\.dump\b""", source.code_of(stage.sources)):
         return Mistake(calls.reader(), "`.dump` does not save user_version and application_id.", failure.wrong,
                        "Tools for migrations rely on them. " + USE_BACKUP)
     kinds = failure.facts.get("wrong_kinds", "").split(",")
@@ -160,15 +170,24 @@ def _omission(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
     return None
 
 
+def _narrowing(stage: Stage, call: Call, failure: Failure) -> list[str]:
+    """Returns the options that leave out data. One that excludes by name counts only if the call names what is missing."""
+    names = [re.split("[=.]", word)[-1].strip('"*') for word in call.arguments]
+    is_named = any(name and name not in stage.databases and name in failure.wrong for name in names)
+    return [option for option in _options(call) if re.fullmatch(LEAVES_OUT_DATA.get(stage.family, ""), option)
+            and (is_named or not re.match("exclude|ignore|[NT]", option))]
+
+
 def _wrong_dump(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
     dump = calls.reader()
     if failure.is_of_mixed_moments and calls.dumps():
         option, remedy = SNAPSHOTS.get(stage.family, ("", ""))
         return Mistake(dump, "The backup is not of one moment.", failure.wrong.partition(": ")[2],
                        "" if option in _options(dump) else remedy)
-    narrowing = [option for option in _options(dump) if re.fullmatch(LEAVES_OUT_DATA.get(stage.family, ""), option)]
-    if narrowing and "missing" in failure.code:
-        return Mistake(dump, "A part of the database is not saved.", failure.wrong, f"Leave out {_spelt(narrowing)}.")
+    for call in (dump, *Calls(stage, restores=True).of("pg_restore")):
+        if "missing" in failure.code and (narrowing := _narrowing(stage, call, failure)):
+            return Mistake(call, f"A part of the database is not {'restored' if call.restores else 'saved'}.", failure.wrong,
+                           f"Leave out {_spelt(narrowing)}.")
     for call in calls.terminals():
         if call.place == dump.place:
             return Mistake(call, "A terminal damages the dump.", failure.outcome(),
@@ -182,7 +201,8 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
     if stage.next != "DONE" and re.search(r"(?i)HOLDFAST_(STOP|IMAGE)|\block|fsyncLock|backup.sta|begin|append|aof",
                                           source.code_of(stage.sources)):
         return None
-    if calls.dumps() or stops or not calls.copies_of_data():
+    may_be_of_restore = "restore" in stage.given and failure.code == "restore.command-fails"
+    if calls.dumps() or stops or may_be_of_restore or not calls.copies_of_data():
         return None
     if stage.family != "redis":
         remedy = "The newest writes are only in the WAL. " + USE_BACKUP if stage.system == "sqlite" else "Stop the server for the copy."
@@ -198,6 +218,8 @@ def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
     if failure.failed_nights and not failure.fault:
         return Mistake(calls.nowhere, "A failed night leaves something behind that spoils the next one.",
                        f"after {failure.program} had failed, the next night exited with 0, and {failure.outcome()}")
+    if "restore" in stage.given and failure.code == "restore.command-fails":
+        return Mistake(Calls(stage, restores=True).nowhere, "A backup that has succeeded does not restore.", failure.outcome())
     if "restore" in stage.given:
         return Mistake(calls.nowhere, "This script and the restore command do not bring the database back.", failure.outcome())
     if failure.is_too_old:

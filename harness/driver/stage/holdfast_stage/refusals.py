@@ -21,7 +21,8 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     errors = [line for line in trace.errors.splitlines() if line.strip() and not line.startswith("+")]
     said = [line for line in (*run.output().splitlines(), *errors) if COMPLAINT.search(line)]
     last = (said[:1] or errors[-1:] or run.output().splitlines()[-1:] or [run.complaint * (not run.succeeded)])[0].strip()
-    unset = source.unset_variables(source.code_of(filter(source.is_shell_script, stage.sources)), os.environ | stage.environment)
+    code = source.code_of(filter(source.is_shell_script, stage.sources))
+    unset = source.unset_variables(code, trace.processes[0].environment | stage.environment)
     if missing := MISSING_PROGRAM.search(trace.errors):
         advice = f"install {missing[1] or missing[2]}, or name its folder with --programs"
     elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
@@ -31,7 +32,7 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     elif unset and stage.next != "RESTORE" and advice != MEND:
         advice = f"--env-file gives it variables, of which it lacks {', '.join(sorted(unset, key=lambda name: name not in last)[:6])}"
     if "save" in stage.given:  # That command has neither --env-file nor --database.
-        advice = advice.replace("--env-file gives", "the environment gives") * ("--database" not in advice)
+        advice = advice.replace("--env-file gives", "NAME=value before the script gives") * ("--database" not in advice)
     name = "the command of --restore" if stage.next == "RESTORE" else os.path.basename(stage.script)
     return CannotTest(f"{name} {what}" + (f": {stage.shown(last)[:300]}" if last else "") + (f"; {advice}" if advice else ""))
 
@@ -66,6 +67,8 @@ def check_restore(stage: Stage, run: Run, trace: Trace) -> None:
         raise refusal(stage, run, trace, "moves or removes the folder of the data, which is a mount point here", "let it empty the folder")
     if MISSING_PROGRAM.search(trace.errors) or not _has_touched_server(stage, run, trace):
         raise refusal(stage, run, trace, "does not reach the server under test", "it has to take the newest backup without asking")
+    if not run.succeeded and "save" in stage.given and not stage.needs_stage:  # It may have been written for the plain machine.
+        raise refusal(stage, run, trace, "fails")
 
 
 def check_prompts(stage: Stage, run: Run) -> None:

@@ -28,7 +28,10 @@ def learn(stage: Stage, run: Run) -> None:
     restores = stage.next == "RESTORE"
     calls = places.traced_calls(stage, trace, restores)
     files = run.files()
-    has_backup = run.succeeded and (restores or any(os.path.getsize(path) > restore_script.BYTES_MIN for path in files))
+    # The folders of --repository are not among those whose changes the sandbox notes.
+    written = [path for process in trace.processes for path in process.written
+               if "save" in stage.given and os.path.isfile(path) and not path.startswith(run.work_directory)]
+    has_backup = run.succeeded and (restores or any(os.path.getsize(path) > restore_script.BYTES_MIN for path in (*files, *written)))
     has_asked = not run.has_server and any(clients.family_of(call.program) for call in calls)
     before, machine_before = _machine_of(stage), _machine_of(stage, with_server=False)
     if not run.has_server:

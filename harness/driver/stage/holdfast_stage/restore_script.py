@@ -183,7 +183,6 @@ def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
                          "give the command that restores it with --restore")
     if "covers" not in stage.given and not chosen[-1].content.has_schema:
         stage.covers = "rows"
-    stage.formats = distinct(copy.content.format for copy in chosen)
     stage.restored = distinct(map(_shown, chosen))
     with_data = distinct(_shown(copy) for copy in copies if copy.content.databases != frozenset())
     stage.not_restored = [one for one in with_data if one not in stage.restored]

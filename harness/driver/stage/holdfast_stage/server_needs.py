@@ -40,6 +40,10 @@ def learn_server(stage: Stage, trace: Trace, has_succeeded: bool) -> None:
     requests = clients.requests_of(stage.family, trace)
     if stage.next != "RESTORE" and "database" not in stage.given:
         _learn_databases(stage, requests, trace, has_succeeded)
+    elif stage.databases == OWN_DATABASES and not has_succeeded:
+        # Of a dump of the whole server, the restore may take only the user's database.
+        known = (*OWN_DATABASES, *clients.SYSTEM_DATABASES.get(stage.family, ()))
+        stage.databases = distinct(name for request in requests for name in request.databases if name not in known) or stage.databases
     asked = [*(name for request in requests for name in request.databases if stage.next != "RESTORE"),
              *re.findall(r'FATAL: +database "(.*)" does not exist', trace.errors)]
     stage.idle_databases = [name for name in distinct([*stage.idle_databases, *asked]) if clients.is_name(name)

@@ -96,7 +96,6 @@ class Stage:
     restore_script: str = ""
     restored: list[str] = field(default_factory=list)  # patterns of the files that it takes
     not_restored: list[str] = field(default_factory=list)  # and of further copies
-    formats: list[str] = field(default_factory=list)
     failed_nights: int = 0
     backup_files: list[str] = field(default_factory=list)
     moves: list[dict[str, str]] = field(default_factory=list)

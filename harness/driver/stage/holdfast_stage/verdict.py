@@ -31,7 +31,7 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
     found = _independent(stage, _certain(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)]))
     mistakes = [{"file": shown(one.call.file) or "--restore", "line": one.call.line, "title": one.title, "code": code,
                  "cost": shown(_sentence(one.cost)), "remedy": shown(one.remedy)} for code, one in found]
-    result = f"{len(mistakes)} mistake{'s' * (len(mistakes) > 1)}" if mistakes else "no mistake found"
+    result = _counted(len(mistakes), "mistake") if mistakes else "no mistake found"
     name = os.path.basename(stage.script)
     if not is_staged:  # The table and the evidence follow.
         return {"headline": shown(f"{name}: {result}"), "setting": SYSTEMS[stage.system], "mistakes": mistakes}
@@ -40,7 +40,9 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
     has_missed = entries["not_struck"] > entries["entries"] * MISSED_SHARE_MAX
     is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and not has_missed
     is_finished &= bool(mistakes) or campaign["verdict"] == "PASS"
-    notes = [_sentence(note) for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
+    warnings = [note for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
+    # One backup alone has no report, which would have the other notes.
+    notes = [_sentence(note) for note in (warnings if campaign["started"] else campaign["notes"]) if "$HOLDFAST_BACKUP" not in note]
     if not mistakes and not is_finished:
         result = "no mistake found so far" if "save" in stage.given else "no verdict"
         why = "Many faults did not strike, since the script does other things each night." if has_missed else "The list is not finished."
@@ -78,7 +80,11 @@ def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mista
 
 def _sentence(text: str) -> str:
     """The name of a program or of a file keeps its small letter."""
-    return re.sub(r"^(the|a|an|no|after|its|step|warning:) ", lambda word: word[0].capitalize(), text.strip()).rstrip(".") + "."
+    return re.sub(r"^(your|the|a|an|no|after|its|step|warning:) ", lambda word: word[0].capitalize(), text.strip()).rstrip(".") + "."
+
+
+def _counted(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
 
 
 def _some(names: list[str]) -> str:
@@ -118,9 +124,9 @@ def _tested(stage: Stage, campaign: dict[str, Any], backups: dict[str, Any]) -> 
     if not campaign["started"]:
         return f"Tested: one backup and its restore, {kinds} kinds of objects. `holdfast run` makes many, and adds faults."
     done = (f"{entries['done'] - entries['not_struck']} of {'' if entries['is_whole'] else 'at least '}{entries['entries']} "
-            "faults and situations" if entries["entries"] else f"{campaign['plans']} plans")
-    return (f"Tested: {done}, {counts.get('snapshots asked', 0)} nights, {kinds} kinds of objects, "
-            f"{counts.get('restores chaos', 0)} restores" + (f" of {_some(stage.restored)}." if stage.restored else "."))
+            "faults and situations" if entries["entries"] else _counted(campaign["plans"], "plan"))
+    return (f"Tested: {done}, {_counted(counts.get('snapshots asked', 0), 'night')}, {kinds} kinds of objects, "
+            + _counted(counts.get("restores chaos", 0), "restore") + (f" of {_some(stage.restored)}." if stage.restored else "."))
 
 
 def _not_tested(stage: Stage, backups: dict[str, Any], command: str, is_finished: bool) -> str:
