@@ -241,7 +241,15 @@ void CommandWatch::OnStep(const CallingThread& thread, int socket, bool is_conne
 }
 
 bool CommandWatch::Count(const SystemCallKind& kind) {
-  return ++kinds_[kind] >= options_.ordinal && kind == options_.kind && !has_struck_;
+  ++kinds_[kind];
+  // The shape "*" stands for all connections of the program.
+  const auto is_meant = [this](const SystemCallKind& one) {
+    return one == options_.kind || SystemCallKind{one.program, one.operation, "*"} == options_.kind;
+  };
+  if (has_struck_ || !is_meant(kind)) return false;
+  uint64_t calls = 0;
+  for (const auto& [other, count] : kinds_) calls += is_meant(other) ? count : 0;
+  return calls >= options_.ordinal;
 }
 
 bool CommandWatch::Strike(const CallingThread& thread, int socket) const {

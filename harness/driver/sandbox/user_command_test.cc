@@ -68,6 +68,7 @@ TEST_F(UserCommandTest, RequestsAreCountedForEachConnectionAndOneIsCut) {
   const auto cut = Run(kClient, {.fault = CommandFault::kCut, .ordinal = 2, .kind = {"python3", "request", "2"}});
   EXPECT_EQ(cut->strike().value_or(WatchStrike()).program, "python3");
   EXPECT_EQ(Read("output"), "2 2\n2 3\n");
+  EXPECT_TRUE(Run(kClient, {.fault = CommandFault::kCut, .ordinal = 5, .kind = {"python3", "request", "*"}})->strike());
 }
 
 TEST_F(UserCommandTest, AProgramInTheMiddleOfAPipeCanBeKilled) {

@@ -217,10 +217,14 @@ std::vector<Step> Rotation(bool has_nights) {
   return steps;
 }
 
-// Each night, the program that reads the most from the database is killed as it begins.
-std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t nights) {
+// Each night, the program that reads the most from the database is killed as it begins, or else the one that uploads.
+std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t nights, bool of_upload) {
+  static constexpr std::array kUploaders = {"aws", "s3cmd", "rclone", "mc"};
   std::vector<Drill::Call> kinds = KindsOf(kRequestCall, calls, kKindsMax);
   std::ranges::move(KindsOf(kOpenDataCall, calls, kKindsMax), std::back_inserter(kinds));
+  std::erase_if(kinds, [&](const Drill::Call& kind) {
+    return (std::ranges::count(kUploaders, kind.program()) > 0) != of_upload;
+  });
   if (kinds.empty()) return {};
   const Drill::Call& reader = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
   std::vector<Step> steps(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, reader, 0));
@@ -322,8 +326,10 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   });
   if (counted.keeps_only_newest) {
     entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights > 0)));
-    const std::vector<Step> nights = FailedNights(counted.calls.rbegin()->second, counted.failed_nights);
-    if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
+    for (const bool of_upload : {false, true}) {
+      const std::vector<Step> nights = FailedNights(counted.calls.rbegin()->second, counted.failed_nights, of_upload);
+      if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
+    }
   }
   entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
   return entries;

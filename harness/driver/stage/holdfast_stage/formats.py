@@ -59,7 +59,7 @@ def contents_of(path: Path, scratch: str, steps: tuple[tuple[str, ...], ...] = (
                 yield from contents_of(member, scratch, (*steps, (archive,), ("member", str(member.relative_to(folder)))))
     elif name := "pg_restore" if archive else _format_of(head):
         with path.open("rb") as file:
-            yield _of_file(name, file.read(BYTES_READ), list(steps))
+            yield _of_file(name, file.read(BYTES_READ), [*steps, ("has_last_member",)] if archive else list(steps))
 
 
 def _format_of(head: bytes) -> str:

@@ -106,7 +106,7 @@ def _how_to_report(call: Call) -> str:
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
     ends_script = _test_exits(call) if is_tested else (has_errexit and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
-    if call.is_in_subshell and not re.search(r"\$\(|`", re.split(program, line)[0]):
+    if call.subshells > len(re.findall(r"[(`]", re.split(program, line)[0])):
         then, ends_script = then + ". That ends only a subshell, so test its status too", False
     ending = "." if ends_script else f", and {then}."
     if re.match(r"\s*(for|local|export|declare|readonly|echo|done|mapfile)\b[^;]*([$<]\(|`)", line):

@@ -43,22 +43,22 @@ def _script_of(process: Process) -> str:
     return "" if process.is_helper or os.path.realpath(path).startswith(PROGRAMS) else path
 
 
-def _told_place(process: Process) -> tuple[str, int, bool]:
+def _told_place(process: Process) -> tuple[str, int, int]:
     """The file is empty unless the process's own parent has told it."""
     told = process.environment.get(LINE_VARIABLE, "")
     found = re.fullmatch(r"(.+):(\d+):(\d+)", told)
     if not found or not process.parent or process.parent.is_helper or told == process.parent.environment.get(LINE_VARIABLE):
-        return "", 0, False
-    return os.path.normpath(os.path.join(process.parent.environment.get("PWD", ""), found[1])), int(found[2]), found[3] != "0"
+        return "", 0, 0
+    return os.path.normpath(os.path.join(process.parent.environment.get("PWD", ""), found[1])), int(found[2]), int(found[3])
 
 
-def _place(process: Process, sources: list[str]) -> tuple[str, int, bool]:
+def _place(process: Process, sources: list[str]) -> tuple[str, int, int]:
     for one in process.lineage():
-        name, line, is_in_subshell = _told_place(one)
+        name, line, subshells = _told_place(one)
         # The script may have changed its folder before it has read another one.
         file = name if name in sources else next((path for path in sources if os.path.basename(path) == os.path.basename(name)), "")
         if file:
-            return file, source.first_line_of(file, line), is_in_subshell
+            return file, source.first_line_of(file, line), subshells
         if one.parent and _script_of(one.parent) in sources:
             break
-    return (*source.locate(process.program, process.arguments, sources), False)
+    return (*source.locate(process.program, process.arguments, sources), 0)

@@ -46,6 +46,8 @@ FUNCTIONS = {
     "member": """member() {
   it=$(find "$it" -type f -path "$it/$1" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]
 }""",
+    "has_last_member": "# pg_restore may never end on a tar archive that is cut short.\n"
+                       'has_last_member() { [[ $(tar -tf "$it") == *restore.sql ]]; }',
     "ends_with": 'ends_with() { [[ $(tail -c 300 "$it") == *"$1"* ]]; }',
 }
 CHECKS = {"pg_restore": 'pg_restore -f /dev/null "$it"', "pg-folder": 'pg_restore -f /dev/null "${it%/*}"',

@@ -34,7 +34,7 @@ class Call(NamedTuple):
     arguments: list[str]
     file: str
     line: int  # 0: it is not known
-    is_in_subshell: bool = False
+    subshells: int = 0  # It has run within so many.
     restores: bool = False  # It is of the restore command.
     written: Sequence[str] = ()  # some of the files that it has written
 
