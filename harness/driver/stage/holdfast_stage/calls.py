@@ -10,6 +10,7 @@ from holdfast_stage.failure import Failure
 from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import Call, Stage
 
+ONLY_ASKS = {"--version", "-V", "--help"}
 COPIES = "cp|tar|rsync|zip|gzip|cat|scp|dd|aws|s3cmd|rclone"
 UPLOADS = "aws|s3cmd|rclone|mc|scp"
 DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
@@ -26,7 +27,7 @@ class Calls:
 
     def __init__(self, stage: Stage, restores: bool = False) -> None:
         self._stage = stage
-        self.all = [call for call in stage.calls if call.restores == restores and not {"--version", "--help"} & set(call.arguments)]
+        self.all = [call for call in stage.calls if call.restores == restores and not ONLY_ASKS & set(call.arguments)]
         file = "".join(call.file for call in self.all[-1:]) if restores else stage.script
         self.nowhere = Call("", [], file, 0, restores)
 

@@ -44,7 +44,8 @@ def mistake_of(stage: Stage, failure: Failure) -> Mistake:
     calls = Calls(stage)
     if failure.resembles:
         defect = failure.resembles[0]
-        return Mistake(calls.reader(), "The backup meets a known defect of its tool.", defect, WORKAROUNDS.get(defect.split(":")[0], ""))
+        call = calls.struck(failure) if clients.family_of(failure.program) else calls.reader()
+        return Mistake(call, "The backup meets a known defect of its tool.", defect, WORKAROUNDS.get(defect.split(":")[0], ""))
     if failure.code.startswith(("backup.changes", "backup.destroys", "database.")):
         return Mistake(calls.nowhere, "The original database is changed.", f"{failure.wrong}: {failure.evidence[0]}")
     if title := OF_FURTHER_FAULTS.get(failure.facts.get("kind", "")):
