@@ -163,7 +163,10 @@ class ChoiceSetRun {
     const plan::ListEntry& entry = progress_.entries(index);
     EntryTask task;
     *task.mutable_plan() = TrialOf(index).plan();
-    task.set_shared_steps(entry.shared_steps());
+    // The first faults begin after one night, so the entry that counts for them saves that state on its way. Its child
+    // is new, and so carries that night out.
+    const bool saves_first_night = !options_.settings.use().stage().empty() && index == 0 && !tries_.contains(index);
+    task.set_shared_steps(saves_first_night ? 1 : entry.shared_steps());
     task.set_shares_site(options_.takes_short_cuts && options_.system->capabilities().backup.can_be_reset);
     task.set_saves_restores(!entry.counts() && index % kUnsavedEvery != 0);
     return task;
