@@ -333,10 +333,15 @@ class Redis(InFolder):
 class Mongodb(InFolder):
     system = "mongodb"
 
+    def test_the_end_of_a_compressed_archive(self) -> None:
+        self.write(f"mongodump --oplog --gzip --archive={DATED}")
+        self.find(2, "The backup meets a known defect of its tool.", "--archive | gzip")
+        self.mend(("mongodump", "set -o pipefail; mongodump"), ("--gzip --archive=", "--archive | gzip >"))
+
     def test_a_dump_without_the_oplog(self) -> None:
         self.write(f"mongodump --uri='mongodb://saver:made-up@db:27018/?replicaSet=rs0' --gzip --archive={DATED}")
         self.find(2, "The backup is not of one moment.", "--oplog")
-        self.write(f"mongodump --uri='mongodb://saver:made-up@db:27018/?replicaSet=rs0' --oplog --gzip --archive={DATED}")
+        self.write(f"set -o pipefail; mongodump -h rs0/db:27018 --oplog --archive | gzip >{DATED}")
         self.call(0, "try", "backup.sh")
 
 

@@ -203,6 +203,15 @@ class Attempt:
         assert isinstance(build.exception(), OperationFailure)
         return self.target.restore(str(self.dump))
 
+    def last_write(self) -> str:
+        """A limit on the size of files stands in for a disk that lacks 1,000 bytes. The control does not compress."""
+        self.db.c.insert_many({"n": n} for n in range(3000))
+        options = [f"--archive={self.dump}", *([] if self.control else ["--gzip"])]
+        self.source.dump(*options)
+        limit = ["env", "--ignore-signal=XFSZ", "prlimit", f"--fsize={self.dump.stat().st_size - 1000}"]
+        has_failed = run(*limit, "mongodump", f"--port={self.source.port}", *options)
+        return "" if has_failed else run("mongorestore", f"--port={self.target.port}", *options)
+
     def old_index(self) -> str:
         """The control's collection has no collation."""
         self.db.create_collection("c", collation={"locale": "simple" if self.control else "en"})
@@ -289,7 +298,7 @@ def failure_in(output: str) -> str:
 DEFECTS: dict[str, Callable[[Attempt], str]] = {
     "lost-write": Attempt.lost_write, "locked-copy": Attempt.locked_copy, "standalone-copy": Attempt.standalone_copy,
     "create": Attempt.create, "write-drop": Attempt.write_drop, "index": Attempt.index, "rename": Attempt.rename,
-    "drop": Attempt.drop, "old-index": Attempt.old_index,
+    "drop": Attempt.drop, "old-index": Attempt.old_index, "last-write": Attempt.last_write,
     **{name: functools.partial(Attempt.during_dump, before=before, during=during)
        for name, (before, during) in DURING_DUMP.items()},
 }
