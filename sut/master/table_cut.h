@@ -7,6 +7,7 @@
 //   ASK      It shows that it leads the tablet.
 //   CUT      It answers no client any more, and commits the cut: the snapshot will contain the rows before this entry.
 //   CONFIRM  It shows that it has led the tablet since its cut, and has answered nobody. It answers clients again.
+//            Children of a split confirm at once if their parent, as the only tablet, has made the snapshot already.
 // If any of them can't confirm, or takes too long, the tablets are cut anew. Where time was the reason, the next
 // attempt gets twice as much of it, so that slow disks only make a snapshot later.
 //

@@ -276,7 +276,11 @@ void TabletRequests::Cut(const proto::CutTablet& cut, ReplyCallback reply) {
     }
     case proto::CutTablet::CONFIRM: {
       const bool has_held = hold_.Confirm(cut.cut(), state_.term());
-      if (!has_held && !bugs.has(Bug::kRepliesBetweenCuts)) {
+      // The only tablet of a snapshot needs no cut. If it has made its part and was split then, its children have that
+      // one moment already.
+      const auto marker = state_.markers.snapshot(*IdFromBytes<SnapshotId>(cut.snapshot()));
+      const bool is_made = marker && marker->state() == proto::SnapshotMarker::CREATED;
+      if (!has_held && !is_made && !bugs.has(Bug::kRepliesBetweenCuts)) {
         return reply(Refuse(proto::CUT_LOST, "the tablet has answered clients since the cut"));
       }
       return ReadBarrier(std::move(reply));
