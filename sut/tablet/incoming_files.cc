@@ -6,9 +6,11 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "rocksdb/env.h"
 #include "sut/raft/wire.h"
 #include "sut/storage/checkpoint.h"
 #include "sut/storage/placed.h"
+#include "sut/storage/rocksdb_calls.h"
 #include "sut/tablet/shipped_directory.h"
 
 namespace sut {
@@ -37,6 +39,13 @@ absl::Status RemoveAllButOffered(const StorageSeam& storage, const std::string& 
   return absl::OkStatus();
 }
 
+// A sync of the file may have failed. Its bytes can then still be read, but no later sync writes them to the disk.
+absl::Status WriteAgain(const StorageSeam& storage, const std::string& file) {
+  const std::string copy = file + ".again";
+  if (absl::Status status = CopyFile(storage, {.from = file, .to = copy}); !status.ok()) return status;
+  return FromRocksdb(storage.env->RenameFile(copy, file), absl::StrCat("rename to ", file));
+}
+
 // The names of the files in `path` that are as they are offered; all others are removed. One that was cut short, by
 // the end of its session or by a loss of power, has another size or checksum.
 absl::StatusOr<std::set<std::string>> KeepWhatIsOffered(const StorageSeam& storage, const std::string& path,
@@ -53,6 +62,9 @@ absl::StatusOr<std::set<std::string>> KeepWhatIsOffered(const StorageSeam& stora
     } else if (absl::Status status = RemoveFile(storage, absl::StrCat(path, "/", name)); !status.ok()) {
       return status;
     }
+  }
+  for (const std::string& name : kept) {
+    if (absl::Status status = WriteAgain(storage, absl::StrCat(path, "/", name)); !status.ok()) return status;
   }
   return kept;
 }

@@ -31,7 +31,8 @@ bool ValidOffer(const proto::InstallOffer& offer);
 using OfferedFiles = std::set<std::pair<uint32_t, uint32_t>>;
 // Makes the incoming directories ready for what is offered, and says which files are there already: those that an
 // earlier session brought as they are offered now (name, size and checksum), and the empty ones, for which no chunk
-// would come. Whatever else an earlier session left there is removed.
+// would come. Whatever else an earlier session left there is removed. What stays is written again, which needs room for
+// the largest file.
 absl::StatusOr<OfferedFiles> PrepareIncoming(const StorageSeam& storage, const ReplicaLayout& layout,
                                              const proto::InstallOffer& offer);
 // Verifies what came into `path`, and makes it durable. A snapshot directory also has to be what its own metadata says:
