@@ -178,6 +178,10 @@ void Node::ArmTick() {
 
 void Node::Tick() {
   if (stopped_) return;
+  // Whoever could not write a journal record tries again, and an idle node writes no entry that would stop it.
+  if (const absl::Status failure = log_store_->failure(); !failure.ok()) {
+    return seams_->on_fatal(absl::StrCat("the Raft log can't be written: ", failure.message()));
+  }
   for (const auto& [tablet, replica] : replicas_) replica->Tick();
   if (++ticks_ % kTicksPerSizeReport == 0) ReportOversized();
   ArmTick();

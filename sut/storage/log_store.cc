@@ -259,6 +259,7 @@ absl::Status LogStore::Commit(rocksdb::WriteBatch& batch, bool sync) {
   failure_ = FromRocksdb(db_->Write(options, &batch), "write to the Raft log");
   // A synced write takes those before it along.
   if (failure_.ok() && sync) failure_ = mark_->Advance(db_->GetLatestSequenceNumber());
+  has_failed_ = !failure_.ok();
   return failure_;
 }
 
@@ -288,10 +289,17 @@ absl::Status LogStore::Merge() {
   return mark_->NoteTable(NewestTable(*db_));
 }
 
+absl::Status LogStore::failure() {
+  if (!has_failed_) return absl::OkStatus();
+  std::lock_guard lock(mutex_);
+  return failure_;
+}
+
 absl::Status LogStore::Fail(absl::Status status) {
   if (status.ok()) return status;
   std::lock_guard lock(mutex_);
   if (failure_.ok()) failure_ = status;
+  has_failed_ = true;
   return status;
 }
 

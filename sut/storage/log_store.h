@@ -10,11 +10,12 @@
 // Entries are deleted one by one. With range deletions in the store, an iterator of RocksDB before 8.5.2 forgets that a
 // table could not be read, and goes on with what older tables say (facebook/rocksdb#11782, #11786).
 //
-// Thread rule: Write and Compact on the loop; Sync and PutReplica anywhere, also at the same time.
+// Thread rule: Write and Compact on the loop; Sync, PutReplica and failure anywhere, also at the same time.
 
 #ifndef SUT_STORAGE_LOG_STORE_H_
 #define SUT_STORAGE_LOG_STORE_H_
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -77,6 +78,8 @@ class LogStore {
   // Every replica that has a record, in the order of tablet ids. DataLoss for a record or entry that does not parse, or
   // a gap. A store that is not new is recovered before it is written to.
   absl::StatusOr<std::vector<RecoveredReplica>> Recover();
+  // Returns the first failed write or sync. It waits for nothing unless there is one.
+  absl::Status failure();
 
  private:
   LogStore(const StorageSeam& seam, OpenedStore store, std::unique_ptr<SyncedMark> mark);
@@ -118,6 +121,7 @@ class LogStore {
   std::map<TabletId, Entries> entries_;  // of groups that have any
   uint64_t weight_since_flush_ = 0;  // rows, with large ones counted for several: memtables never fill by themselves
   absl::Status failure_;             // the first failed write or sync
+  std::atomic<bool> has_failed_ = false;
 };
 
 }  // namespace sut

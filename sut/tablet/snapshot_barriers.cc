@@ -396,7 +396,9 @@ void SnapshotBarriers::Restore(const raft::Entry& entry, const proto::Command& c
     return status;
   };
   std::vector<Step> steps;
-  steps.push_back([=]() -> absl::Status {
+  steps.push_back([=, log_store = state_.context.log_store]() -> absl::Status {
+    // The record of a failed attempt may be durable all the same, and then a restart needs what that attempt staged.
+    if (absl::Status status = log_store->failure(); !status.ok()) return status;
     staged->reset();
     // Damaged bytes must be refused before they replace anything.
     const bool checks = !bugs.has(Bug::kSnapshotBytesNotChecked);
