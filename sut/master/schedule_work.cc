@@ -57,7 +57,9 @@ proto::CatalogueCommand NextSnapshot(const ScheduleInfo& schedule, uint64_t numb
 bool IsOver(const SnapshotInfo& snapshot, const ScheduleInfo* schedule, const Made& made, uint64_t now_us) {
   if (schedule == nullptr || snapshot.state() == SnapshotInfo::FAILED) return true;
   // It holds the moments up to its cut, which may have come long after it was asked for.
-  const uint64_t cut_us = rules::SpanOf(snapshot).value_or(proto::TimeSpan()).to() >> HybridClock::kLogicalBits;
+  const auto first =
+      std::ranges::min_element(snapshot.tablets(), {}, [](const auto& part) { return part.span().to(); });
+  const uint64_t cut_us = first == snapshot.tablets().end() ? 0 : first->span().to() >> HybridClock::kLogicalBits;
   return snapshot.created_us() < made.complete_us &&
          std::max<uint64_t>(snapshot.created_us(), cut_us) + schedule->retention_us() < now_us;
 }
