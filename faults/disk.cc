@@ -76,7 +76,8 @@ DiskFault DiskFaultOf(const fault::Disk& disk) {
           .path_class = static_cast<PathClass>(disk.path_class()),
           .nth = std::max(1u, disk.nth()),
           .times = disk.lasting() ? DiskFault::kAlways : std::max(1u, disk.times()),
-          .latency_us = disk.latency_us()};
+          .latency_us = disk.latency_us(),
+          .lots = disk.lots()};
 }
 
 }  // namespace holdfast::faults

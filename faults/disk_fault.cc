@@ -13,8 +13,8 @@ namespace holdfast::faults {
 namespace {
 
 constexpr std::array<std::string_view, kDiskOperationCount> kOperationNames = {
-    "any",   "create", "append", "write", "truncate", "sync", "sync-directory",
-    "mkdir", "rmdir",  "rename", "link",  "unlink",   "open", "read"};
+    "any",    "create", "append", "write", "truncate", "sync", "sync-directory", "mkdir", "rmdir",
+    "rename", "link",   "unlink", "open",  "read",     "list"};
 constexpr std::array<std::string_view, kDiskEffectCount> kEffectNames = {"io-error", "no-space",    "short",
                                                                          "lost",     "misdirected", "latency"};
 constexpr uint64_t kCountMax = 1'000'000'000;
@@ -84,6 +84,9 @@ absl::Status Validate(const DiskFault& fault) {
   if (fault.nth < 1 || fault.nth > kCountMax) return Refuse("nth is ", fault.nth, ", outside 1..", kCountMax);
   if (fault.times > kCountMax) return Refuse("times is ", fault.times, ", more than ", kCountMax);
   if (fault.latency_us > kLatencyUsMax) return Refuse("us is ", fault.latency_us, ", more than ", kLatencyUsMax);
+  if (fault.lots != 0 && (fault.nth > fault.lots || fault.times != DiskFault::kAlways)) {
+    return Refuse("a fault with lots is lasting, and its nth is one of the lots");
+  }
   const bool slow = fault.effect == DiskEffect::kLatency;
   if (slow && fault.latency_us == 0) return Refuse("a latency of nothing");
   if (!slow && fault.latency_us != 0) return Refuse(effect, " has no latency");
@@ -94,8 +97,9 @@ std::string ToText(const DiskFault& fault) {
   std::string text =
       absl::StrCat(std::string(DiskEffectName(fault.effect)), " ", std::string(DiskOperationName(fault.operation)), " ",
                    std::string(PathClassName(fault.path_class)));
-  if (fault.nth != 1) absl::StrAppend(&text, " nth=", fault.nth);
-  if (fault.times == DiskFault::kAlways) absl::StrAppend(&text, " times=always");
+  if (fault.lots != 0) absl::StrAppend(&text, ", once at each place of lot ", fault.nth, " of ", fault.lots);
+  if (fault.lots == 0 && fault.nth != 1) absl::StrAppend(&text, " nth=", fault.nth);
+  if (fault.lots == 0 && fault.times == DiskFault::kAlways) absl::StrAppend(&text, " times=always");
   if (fault.times > 1) absl::StrAppend(&text, " times=", fault.times);
   if (fault.latency_us != 0) absl::StrAppend(&text, " us=", fault.latency_us);
   return text;
@@ -108,7 +112,7 @@ absl::StatusOr<DiskFault> ParseDiskFault(std::string_view text) {
   const auto effect = FromName<DiskEffect>(kEffectNames, words[0]);
   if (!effect) return Refuse("unknown effect \"", words[0], "\"");
   const auto operation = FromName<DiskOperation>(kOperationNames, words[1]);
-  if (!operation) return Refuse("unknown operation \"", words[1], "\"");
+  if (!operation || *operation == DiskOperation::kList) return Refuse("unknown operation \"", words[1], "\"");
   const auto path_class = PathClassFromName(words[2]);
   if (!path_class) return Refuse("unknown class of paths \"", words[2], "\"");
   fault.effect = *effect;

@@ -44,9 +44,10 @@ enum class DiskOperation : uint8_t {
   kUnlink,
   kOpen,  // of a file that is there, for reading
   kRead,
+  kList,   // of a directory, or the lookup of a name. Only the simulator counts it; kAny needs lots for it.
   kClose,  // Only the disk of real servers counts it. No DiskFault can name it.
 };
-inline constexpr int kDiskOperationCount = static_cast<int>(DiskOperation::kRead) + 1;
+inline constexpr int kDiskOperationCount = static_cast<int>(DiskOperation::kList) + 1;
 std::string_view DiskOperationName(DiskOperation operation);
 
 enum class DiskEffect : uint8_t { kIoError, kNoSpace, kShort, kLost, kMisdirected, kLatency };
@@ -64,6 +65,7 @@ struct DiskFault {
   uint64_t nth = 1;         // the first operation struck, of those that match; counts from 1
   uint64_t times = 1;       // how many in a row from there on; kAlways: until the fault is taken away
   uint64_t latency_us = 0;  // kLatency only
+  uint64_t lots = 0;        // See disk.proto. Lots and listings are the simulator's, and are not parsed.
 
   friend bool operator==(const DiskFault&, const DiskFault&) = default;
 };

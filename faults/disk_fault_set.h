@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -27,6 +28,9 @@ class DiskFaultSet {
     std::string_view target;  // the new name, of renames and links: either name may be of the fault's class
     bool needs_room = true;   // false: it only uses blocks that the file has, so that a full disk does not matter
     bool has_data = true;     // false: it only reserves room, so that nothing can be cut short, lost or misdirected
+
+    // Returns 16 bits that stand for the kind of the operation and the class of its path.
+    uint64_t Shape() const { return static_cast<uint64_t>(kind) << 8 | static_cast<uint64_t>(PathClassOf(path)); }
   };
   struct Strike {
     uint64_t fault;  // as Arm named it
@@ -51,6 +55,10 @@ class DiskFaultSet {
   // Counts an operation that is about to happen, and tells what is to happen instead.
   std::optional<Strike> OnOperation(const Operation& operation);
 
+  // The place of an operation stands for the code that makes it. It follows from the last landmark, such as a probe,
+  // and from the kinds of the last few operations since then and of their files.
+  void PassLandmark(uint64_t landmark) { way_ = {.landmark = landmark}; }
+
   uint64_t struck(DiskEffect effect) const { return struck_[static_cast<size_t>(effect)]; }
   uint64_t struck() const;
 
@@ -58,12 +66,20 @@ class DiskFaultSet {
   struct Armed {
     DiskFault fault;
     uint64_t matches = 0;
+    std::set<uint64_t> struck_places = {};
   };
+  struct Way {
+    uint64_t landmark = 0;
+    uint64_t kinds = 0;  // The lowest 16 bits are the newest kind. Equal ones in a row count once.
+    uint64_t repeats = 0;
+  };
+  uint64_t NextPlace(const Operation& operation);
   bool Matches(const DiskFault& fault, const Operation& operation) const;
 
   Classes includes_ = Includes;
   std::map<uint64_t, Armed> armed_;
   uint64_t last_id_ = 0;
+  Way way_;
   std::array<uint64_t, kDiskEffectCount> struck_{};
 };
 

@@ -37,7 +37,7 @@ TEST(PathClassTest, EveryPlaceOfANodeHasItsClass) {
 
 TEST(DiskFaultTest, TextParsesBackToTheFault) {
   for (int effect = 0; effect < kDiskEffectCount; ++effect) {
-    for (int operation = 0; operation < kDiskOperationCount; ++operation) {
+    for (int operation = 0; operation < static_cast<int>(DiskOperation::kList); ++operation) {
       for (int path_class = 0; path_class < kPathClassCount; ++path_class) {
         DiskFault fault{.effect = static_cast<DiskEffect>(effect),
                         .operation = static_cast<DiskOperation>(operation),
@@ -152,6 +152,23 @@ TEST(DiskRotTest, FlipsSingleBitsInsideFilesOfTheClassOnly) {
     }
   }
   EXPECT_TRUE(ChooseFlips({.path_class = PathClass::kRaftLog}, files, 1).empty());
+}
+
+TEST(DiskLotsTest, EachPlaceIsInOneLotAndIsStruckOnce) {
+  uint64_t struck = 0;
+  for (uint64_t lot = 1; lot <= 3; ++lot) {
+    DiskFaultSet faults;
+    faults.Arm({.nth = lot, .times = DiskFault::kAlways, .lots = 3});
+    for (uint64_t pass = 0; pass < 100; ++pass) {
+      faults.PassLandmark(pass % 10);
+      for (const auto kind : {DiskOperation::kList, DiskOperation::kRead, DiskOperation::kRead})
+        faults.OnOperation({kind, "/1.sst", {}});
+    }
+    EXPECT_GT(faults.struck(), 0U);
+    struck += faults.struck();
+  }
+  EXPECT_EQ(struck, 30U);
+  EXPECT_FALSE(Validate(DiskFault{.nth = 4, .times = DiskFault::kAlways, .lots = 3}).ok());
 }
 
 TEST(DiskRotTest, TheLargestFileRotsIfThatIsAskedFor) {

@@ -60,6 +60,30 @@ TEST(UnluckyPlaces, AFaultOfTheDiskStrikesInsideOfThePhaseAtEachHit) {
   EXPECT_EQ(run("at_once: true").counters().disk_operations_struck(), 1U);
 }
 
+TEST(UnluckyPlaces, ListingsAndLotsAreStruck) {
+  const auto struck = [](const std::string& fields) {
+    return RunSteps("steps { fault { disk { target { node: 2 } " + fields + " } } }" + kCreateStep)
+        .counters()
+        .disk_operations_struck();
+  };
+  EXPECT_EQ(struck("operation: LIST"), 1U);
+  EXPECT_GT(struck("lasting: true lots: 2 path_class: TMP"), 1U);
+}
+
+TEST(UnluckyPlaces, AnImportIsRestoredOnlyWhenItsSlowCopyHasEnded) {
+  const auto restores = [](const std::string& slow_copy_us) {
+    return RunSteps(std::string(kCreateStep) + R"(
+        steps { gap_us: 1000000 table { export_snapshot { snapshot: 1 number: 1 } } }
+        steps { gap_us: 200000 table { import_snapshot { number: 1 snapshot: 9 tables: 1 slow_copy_us: )" +
+                    slow_copy_us + R"( } } }
+        steps { gap_us: 500000 snapshot { restore { snapshot: 9 restoration: 1 } } })")
+        .counters()
+        .restores_chaos();
+  };
+  EXPECT_EQ(restores("100000"), 1U);
+  EXPECT_EQ(restores("3000000"), 0U);
+}
+
 TEST(UnluckyPlaces, AFaultOfTheDiskWalksThroughThePhaseUntilItIsPastItsEnd) {
   const run::Result result = RunSteps(
       std::string("steps { when { probe: 'tablet.split.child_begun' target { node: 2 } at_once: true times: 100 "

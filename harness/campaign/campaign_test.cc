@@ -98,7 +98,7 @@ TEST_F(CampaignTest, OneDefectIsOneCauseHoweverManyPlansFail) {
   ASSERT_EQ(campaign.causes_size(), 1) << campaign.DebugString();
   EXPECT_EQ(campaign.verdict(), Campaign::FINDINGS);
   const Cause& cause = campaign.causes(0);
-  EXPECT_EQ(cause.judge(), "ledger");
+  EXPECT_THAT(cause.judge(), testing::AnyOf("claims", "ledger")) << "the missing sync, or its harm";
   EXPECT_GT(cause.times_seen(), 5u);
   EXPECT_TRUE(cause.is_minimal());
   const auto is_of_plan = [](const std::string& step) { return !step.starts_with("the epilogue"); };

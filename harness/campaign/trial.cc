@@ -81,6 +81,19 @@ void CountPoints(const CrashPoints& crash_points, uint32_t nodes, TrialReport* r
   }
 }
 
+void ReportEdges(const Moments& moments, const plan::Plan& plan, TrialReport* report) {
+  uint64_t last_step_us = 0;
+  for (const plan::Step& step : plan.steps()) last_step_us += step.gap_us();
+  for (const Moments::Edge& edge : moments.Edges()) {
+    if (edge.plan_us > last_step_us) break;
+    EdgeTaken* const taken = report->add_edges();
+    taken->set_edge(edge.id);
+    taken->set_plan_us(edge.plan_us);
+    taken->set_node(edge.node);
+    if (edge.object) taken->set_object(*edge.object);
+  }
+}
+
 TrialReport RunOnce(const Trial& trial, const TrialOptions& options) {
   TrialReport report;
   std::vector<CrashPoint> struck;
@@ -93,7 +106,10 @@ TrialReport RunOnce(const Trial& trial, const TrialOptions& options) {
     if (const CrashPoints* points = cluster->crash_points()) {
       CountPoints(*points, trial.plan().shape().nodes(), &report);
     }
-    if (const Moments* moments = cluster->moments()) report.set_events(moments->EventCount());
+    if (const Moments* moments = cluster->moments()) {
+      report.set_events(moments->EventCount());
+      ReportEdges(*moments, trial.plan(), &report);
+    }
   };
   TimeProfile profile;
   if (options.profile_time) profile.Start();

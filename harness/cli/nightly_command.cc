@@ -20,7 +20,6 @@
 #include "harness/cli/load_trial.h"
 #include "harness/cli/terminal.h"
 #include "harness/driver/host/programs.h"
-#include "harness/intree/capabilities.h"
 #include "harness/plan/validate.h"
 
 namespace holdfast::cli {
@@ -54,7 +53,7 @@ absl::StatusOr<std::vector<campaign::NamedPlan>> LoadRegressions(const NightlyFl
   system_flags.is_own_cluster = is_own;
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(is_own ? SystemFlags() : system_flags);
   if (!system.ok()) return system.status();
-  const plan::Capabilities capabilities = is_own ? IntreeCapabilities() : system->get()->capabilities();
+  const plan::Capabilities& capabilities = system->get()->capabilities();
   for (const std::string& file : *files) {
     absl::StatusOr<plan::ParsedPlan> parsed = ReadPlanFile(file, &system_flags);
     if (!parsed.ok()) return parsed.status();

@@ -57,6 +57,8 @@ class Backups {
   // REQUIRES: SourcesOf succeeded.
   virtual void ImportSnapshot(const Import& import, CatalogueDone done) = 0;
 
+  // Returns the nodes that hold a replica of the object now.
+  virtual std::vector<uint32_t> NodesOf(uint32_t object) const = 0;
   struct SnapshotPlace {
     uint32_t node = 1;
     uint32_t object = 0;

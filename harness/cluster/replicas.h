@@ -37,6 +37,16 @@ class Replicas {
   virtual bool IsQuiet() const = 0;
   // One line for each reason why the cluster is not quiet.
   virtual std::vector<std::string> WhyNotQuiet() const = 0;
+
+  struct Audited {
+    std::optional<check::Violation> violation = {};
+    int64_t violation_us = 0;
+    std::string unjudged = {};  // What looks wrong, and could not be judged. It is empty if there is nothing.
+  };
+  // Holds the system to those of its promises that only its own terms can state, and returns the first broken one. It
+  // is called last, after a run without a violation, and the observer hears nothing of it. `healed_us` is when all
+  // faults ended; without it, the audit lets no time pass and asks nothing of the nodes.
+  virtual Audited Audit(std::optional<int64_t> /*healed_us*/) { return {}; }
 };
 
 }  // namespace holdfast

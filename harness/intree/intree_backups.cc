@@ -64,9 +64,11 @@ std::string IntreeCluster::SnapshotPath(const sut::NodeLayout& disk, const Snaps
   return sut::ReplicaLayout(disk, table, lines_.Present(place.object).id).snapshot(ids_.Snapshot(place.snapshot));
 }
 
+std::vector<uint32_t> IntreeCluster::NodesOf(uint32_t object) const { return plan::NodesOfObject(plan_, object); }
+
 // The leader comes first. Another node serves if the leader's directory is missing or damaged.
 std::optional<SnapshotCopy> IntreeCluster::CopyTablet(uint32_t object, uint32_t snapshot) {
-  std::vector<uint32_t> nodes = plan::NodesOfObject(plan_, object);
+  std::vector<uint32_t> nodes = NodesOf(object);
   fault::Target target;
   target.set_role(fault::Target::LEADER);
   target.set_table(ids_.TableOfObject(object));

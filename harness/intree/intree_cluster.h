@@ -94,6 +94,8 @@ class IntreeCluster : public Cluster,
   void MoveLeader(uint32_t object, uint32_t from, uint32_t to) override;
   absl::StatusOr<Export> ExportSnapshot(uint32_t snapshot, const std::vector<uint32_t>& tables) override;
   absl::StatusOr<std::map<uint32_t, uint32_t>> SourcesOf(const Import& import) const override;
+  // These are the nodes that the object began with.
+  std::vector<uint32_t> NodesOf(uint32_t object) const override;
   void ImportSnapshot(const Import& import, CatalogueDone done) override;
 
  protected:

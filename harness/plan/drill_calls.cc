@@ -43,7 +43,7 @@ std::optional<DiskOperation> OperationOf(const Drill::Call& call) {
   if (call.operation() == kAnyWriteCall) return DiskOperation::kAny;
   for (int i = 1; i <= static_cast<int>(DiskOperation::kClose); ++i) {
     const auto operation = static_cast<DiskOperation>(i);
-    if (faults::DiskOperationName(operation) == call.operation()) return operation;
+    if (operation != DiskOperation::kList && faults::DiskOperationName(operation) == call.operation()) return operation;
   }
   return std::nullopt;
 }

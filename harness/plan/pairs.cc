@@ -44,12 +44,12 @@ std::vector<std::string> DisturbancesOf(const Capabilities& system) {
 }
 
 // PlanSoFar::Note and PlanSoFar::CheckLossOfDisk give the reasons.
-bool CanMeet(const ProbeInfo& phase, std::string_view disturbance) {
+bool CanMeet(const ProbeInfo& phase, std::string_view disturbance, bool is_simulated) {
   const bool loses_disk = disturbance == "disk-loss";
   if (loses_disk && phase.is_of_master) return false;
-  if (phase.activity == Activity::kImport) return !loses_disk && disturbance != "membership";
+  if (phase.activity == Activity::kImport) return !loses_disk && (is_simulated || disturbance != "membership");
   if (phase.activity != Activity::kChangeGroup) return true;
-  return !loses_disk && disturbance != "rot" && disturbance != "table.import_snapshot";
+  return !loses_disk && disturbance != "rot" && (is_simulated || disturbance != "table.import_snapshot");
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ std::vector<Pair> PairsOf(const Capabilities& system) {
   for (const ProbeInfo& probe : system.probes) {
     if (probe.activity == Activity::kNone) continue;
     for (const std::string& disturbance : disturbances) {
-      if (CanMeet(probe, disturbance)) pairs.push_back({&probe, disturbance});
+      if (CanMeet(probe, disturbance, system.deterministic)) pairs.push_back({&probe, disturbance});
     }
   }
   return pairs;

@@ -464,7 +464,7 @@ INSTANTIATE_TEST_SUITE_P(
         StepsCase{{}, "fault { disk { operation: SYNC } }", OnDisk("operation: SYNC"), "of no node"},
         StepsCase{{}, "fault { disk { target { node: 4 } } }", "fault { disk { target { node: 3 } } }", "node 4 of 3"},
         StepsCase{{}, OnDisk("effect: 6"), OnDisk("effect: 4"), "unknown effect"},
-        StepsCase{{}, OnDisk("operation: 14"), OnDisk("operation: 13"), "unknown operation"},
+        StepsCase{{}, OnDisk("operation: 15"), OnDisk("operation: 14"), "unknown operation"},
         StepsCase{{}, OnDisk("path_class: 8"), OnDisk("path_class: 7"), "unknown class"},
         StepsCase{{},
                   OnDisk("effect: SHORT operation: SYNC"),

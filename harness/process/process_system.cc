@@ -12,6 +12,7 @@ ProcessSystem::ProcessSystem(ProcessOptions options)
       "Raft's invariants after every event: a running process is seen from outside",
       "rows in the memory of a running node: its disk is judged, as its death at that moment would leave it; a quiet "
       "cluster is flushed first",
+      "the audit of the master's claims, of progress and of the API: it looks into simulated nodes",
   };
   capabilities_.message_kinds.clear();
   if (!options_.older_binary.empty()) {

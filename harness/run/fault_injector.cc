@@ -318,6 +318,8 @@ bool FaultInjector::MayDamage(uint32_t node, uint32_t step) {
 
 void FaultInjector::BreakDisk(uint32_t node, const faults::DiskFault& fault, uint32_t step) {
   if (!run_->notes.Has(run_->cluster->disks(), "disk faults")) return;
+  const bool needs_simulator = fault.operation == faults::DiskOperation::kList || fault.lots != 0;
+  if (needs_simulator && !run_->notes.Has(run_->cluster->moments(), "disk faults of listings or with lots")) return;
   if (faults::IsDamage(fault.effect) && !MayDamage(node, step)) return;
   const auto armed = run_->cluster->disks()->ArmDiskFault(node, fault);
   if (!run_->notes.Take(armed.status())) return;

@@ -5,6 +5,7 @@
 
 #include "harness/cluster/network.h"
 #include "harness/cluster/probes.h"
+#include "harness/cluster/replicas.h"
 #include "harness/run/blame.h"
 #include "harness/run/drill/drill.h"
 #include "harness/run/violation_record.h"
@@ -18,6 +19,24 @@ Result BrokenResult(const absl::Status& status) {
   result.set_verdict(Result::BROKEN);
   result.set_harness_error(std::string(status.message()));
   return result;
+}
+
+// The audit comes after everything that a replay compares, so that it changes nothing about other findings.
+void AddAudit(const Runner& runner, Cluster* cluster, Result* result) {
+  if (!result->violations().empty() || result->verdict() == Result::BROKEN || cluster->replicas() == nullptr) return;
+  const Replicas::Audited audited = cluster->replicas()->Audit(runner.HealedUs());
+  if (!audited.unjudged.empty()) result->add_notes(audited.unjudged);
+  if (!audited.violation) return;
+  result->set_verdict(Result::FAIL);
+  *result->add_violations() = ToRecord(*audited.violation);
+  Timeline end({.keep_text = !result->timeline().empty(), .keep_events = !result->events().empty()});
+  end.Add(audited.violation_us, "VIOLATION in the audit: " + audited.violation->summary,
+          EventOf(TimelineEvent::VIOLATION));
+  result->mutable_timeline()->append(end.text());
+  for (TimelineEvent& event : *end.events()) {
+    event.set_event(result->events().rbegin()->event());
+    *result->add_events() = std::move(event);
+  }
 }
 
 }  // namespace
@@ -39,6 +58,7 @@ Result RunPlan(System* system, const plan::Plan& plan, const RunPlanOptions& opt
     result.set_evidence((*cluster)->KeepEvidence(runner.evidence()));
   }
   result.set_final_draw((*cluster)->FinalDraw());
+  AddAudit(runner, cluster->get(), &result);
   if (result.violations().empty() && result.verdict() != Result::BROKEN) {
     const absl::Status stopped = (*cluster)->Stop();
     if (!stopped.ok()) {

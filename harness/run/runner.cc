@@ -135,6 +135,11 @@ Result Runner::Run(Cluster* cluster) {
   return Conclude(&run_, keep_history_);
 }
 
+std::optional<int64_t> Runner::HealedUs() const {
+  if (!run_.is_healing || IsStopped(run_) || run_.plan.safety_only() || AnyDiskDamaged(run_)) return std::nullopt;
+  return run_.healing_us;
+}
+
 void Runner::FollowFaults() {
   // A fault of a disk meets a phase only when it strikes an operation, see OnDiskStruck.
   run_.coverage.set_on_fault([this](uint32_t node, const std::string& fault) {

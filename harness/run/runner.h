@@ -53,6 +53,8 @@ class Runner : public ClusterObserver {
   Result Run(Cluster* cluster);
 
   const Evidence& evidence() const { return run_.evidence; }
+  // Returns when all faults ended, if the run has come to its end with a cluster that must be healthy.
+  std::optional<int64_t> HealedUs() const;
 
   // --- ClusterObserver
   void OnRecovered(const check::ReplicaName& replica, check::LogPosition applied) override;

@@ -2,6 +2,7 @@
 set(sim_sources
   disk_reader.cc
   durable_promises.cc
+  edge_log.cc
   event_queue.cc
   group_watch.cc
   node_text.cc
@@ -22,6 +23,7 @@ set(sim_sources
   simulated_system.cc
   written_log.cc)
 set(sim_tests
+  audit/claims_test.cc
   durable_promises_test.cc
   event_queue_test.cc
   sim_cluster_test.cc
@@ -34,6 +36,11 @@ set(sim_tests
 
 holdfast_library(holdfast_sim
   SRCS ${sim_sources}
-  DEPS holdfast_intree holdfast_cluster holdfast_check holdfast_plan holdfast_disk_faults sut_node sut_client sut_tablet sut_storage sut_raft sut_runtime sut_proto
+  DEPS holdfast_audit holdfast_intree holdfast_cluster holdfast_check holdfast_plan holdfast_disk_faults sut_node sut_client sut_tablet sut_storage sut_raft sut_runtime sut_proto
        sut_base holdfast_rocksdb absl::flat_hash_map absl::status absl::statusor absl::strings)
 holdfast_test(holdfast_sim_test SRCS ${sim_tests} DEPS holdfast_sim rapidcheck rapidcheck_gtest)
+
+# The auditor looks into the simulated nodes, and the cluster tells it what they do.
+holdfast_library(holdfast_audit
+  SRCS audit/auditor.cc audit/claims.cc audit/debts.cc audit/tablet_logs.cc audit/tour.cc audit/tour_client.cc audit/tour_refusals.cc
+  DEPS holdfast_sim)

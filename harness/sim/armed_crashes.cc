@@ -59,6 +59,7 @@ void ArmedCrashes::Strike(SimNode& node, std::map<uint64_t, ArmedProbe>::iterato
 // --- Points ----------------------------------------------------------------------------------------------------------
 
 void ArmedCrashes::ArmPointCrash(const PointCrash& crash, std::function<void()> struck) {
+  has_had_points_ = true;
   points_.push_back({crash, std::move(struck)});
 }
 

@@ -30,6 +30,8 @@ class ArmedCrashes final : public Probes, public CrashPoints {
 
   // Points strike, and count, only from now on.
   void BeginPoints();
+  // Returns whether any point was armed. It may strike after the faults of the plan have ended.
+  bool has_had_points() const { return has_had_points_; }
 
   // --- Probes
   absl::StatusOr<uint64_t> ArmProbeCrash(const ProbeCrash& crash, std::function<void(uint32_t node)> struck) override;
@@ -69,6 +71,7 @@ class ArmedCrashes final : public Probes, public CrashPoints {
   const std::vector<std::unique_ptr<SimNode>>& nodes_;
   EventQueue* const queue_;
   bool points_begun_ = false;
+  bool has_had_points_ = false;
   uint64_t last_id_ = 0;
   std::map<uint64_t, ArmedProbe> probes_;
   std::vector<ArmedPoint> points_;

@@ -77,6 +77,7 @@ SimCluster::SimCluster(const plan::Plan& plan, const sut::NodeOptions& node_opti
                        SimOptions options)
     : IntreeCluster(plan, RecoveryUsMaxOf(plan)),
       observer_(observer),
+      audits_(options.audits),
       queue_(kBeginningUs),
       network_({.seed = sut::Mix({plan.seed(), kNetworkSalt}),
                 .nodes = plan.shape().nodes(),
@@ -116,6 +117,7 @@ absl::Status SimCluster::Start() {
   if (absl::Status status = MakeTables(maker, kBootUsMax, this); !status.ok()) return status;
   RunUntil(NowUs() + kBootLeadersUsMax, [this] { return groups_.AllHaveLeaders(); });
   crashes_.BeginPoints();
+  edges_.Begin();
   first_event_ = queue_.events_run();
   started_ = true;
   return faults_.SetLatencies(plan_.world());
@@ -128,7 +130,8 @@ void SimCluster::RunUntil(int64_t time_us, const std::function<bool()>& stop) {
     if (owner->node != EventQueue::kNobody) {
       SimNode& node = *nodes_[owner->node - 1];
       node.Bury();
-      watch_.OnEvent(node);
+      auditor_.OnEvent(node);
+      if (is_observed_) watch_.OnEvent(node);
     }
     while (started_ && !after_events_.empty() && after_events_.begin()->first <= EventCount()) {
       after_events_.extract(after_events_.begin()).mapped()();
@@ -143,7 +146,16 @@ void SimCluster::AfterEvent(uint64_t number, std::function<void()> callback) {
 }
 
 void SimCluster::At(int64_t time_us, std::function<void()> callback) {
-  queue_.Schedule(time_us, {}, std::move(callback));
+  // The run is over when the audit begins, and so is what it has put off.
+  queue_.Schedule(time_us, {}, [this, was_observed = is_observed_, callback = std::move(callback)] {
+    if (was_observed == is_observed_) callback();
+  });
+}
+
+std::vector<int64_t> SimCluster::StampsUs(bool with_writes) const {
+  std::vector<int64_t> stamps_us = auditor_.logs().StampsUs(with_writes);
+  for (int64_t& stamp_us : stamps_us) stamp_us -= SimClock::kNodeEpochUs;
+  return stamps_us;
 }
 
 void SimCluster::ExtendDeadlines(int64_t deadline_us) { clients_.ExtendDeadlines(deadline_us); }
@@ -223,9 +235,17 @@ void SimCluster::Resume(uint32_t node) {
   if (IsUp(node)) nodes_[node - 1]->Resume();
 }
 
-void SimCluster::OnNodeDied(SimNode& node, const std::string& why) { observer_->OnNodeDown(node.id().value, why); }
+void SimCluster::OnNodeDied(SimNode& node, const std::string& why) {
+  if (is_observed_) observer_->OnNodeDown(node.id().value, why);
+}
 
 void SimCluster::OnNodeFatal(SimNode& node, const std::string& reason) {
+  if (!is_observed_) {
+    if (node.disk_errors() == 0)
+      return auditor_.Note(check::WithReason("node.stopped-itself", node.FactsWith({}), reason));
+    // A store may show an earlier error of its disk only with its next write.
+    return auditor_.RestartAt(NowUs(), &node);
+  }
   if (node.disk_errors() > 0 || node.disk_damaged()) {
     return observer_->OnDiskStop(node.id().value, reason);
   }
@@ -235,26 +255,37 @@ void SimCluster::OnNodeFatal(SimNode& node, const std::string& reason) {
 // --- What nodes apply ------------------------------------------------------------------------------------------------
 
 void SimCluster::OnNodeProbe(SimNode& node, sut::Probe probe, sut::TabletId tablet) {
+  auditor_.OnProbe(node, probe, tablet);
+  if (!is_observed_) return;
+  edges_.OnProbe(node.id(), probe, tablet);
   observer_->OnProbe(node.id().value, static_cast<uint32_t>(probe),
                      tablet.is_nil() ? std::nullopt : ids_.ObjectNumber(tablet));
   crashes_.OnProbe(node, probe);
 }
 
-void SimCluster::OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::OpId applied) {
+void SimCluster::OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::ReplicaId replica, sut::OpId applied) {
+  auditor_.OnRecovered(tablet, replica);
+  if (!is_observed_) return;
   lines_.OnRecovered(LifeOf(node), tablet, applied, observer_);
 }
 
 void SimCluster::OnNodeBegun(SimNode& node, const sut::ApplyObserver::Applied& applied) {
+  auditor_.OnBegun(node, applied);
+  if (!is_observed_) return;
   watch_.OnBegun(node, applied);
   lines_.OnEntry(LifeOf(node), applied, TabletLines::Stage::kBegun, observer_);
 }
 
 void SimCluster::OnNodeApplied(SimNode& node, const sut::ApplyObserver::Applied& applied) {
+  auditor_.OnApplied(node, applied);
+  if (!is_observed_) return;
   lines_.OnEntry(LifeOf(node), applied, TabletLines::Stage::kApplied, observer_);
   watch_.OnApplied(node, applied);
+  edges_.OnApplied(node.id(), applied);
 }
 
 void SimCluster::OnNodeInstalled(SimNode& node, sut::TabletId tablet, sut::OpId op) {
+  if (!is_observed_) return;
   lines_.OnInstalled(LifeOf(node), tablet, op, observer_);
 }
 
@@ -288,6 +319,14 @@ check::Inspection SimCluster::InspectReplica(const check::ReplicaName& name) {
   return inspection;
 }
 
+Replicas::Audited SimCluster::Audit(std::optional<int64_t> healed_us) {
+  if (!audits_) return {};
+  is_observed_ = false;
+  after_events_.clear();
+  if (healed_us && !crashes_.has_had_points()) auditor_.Examine(*healed_us, SessionOf(kAdminSession));
+  return auditor_.result();
+}
+
 std::string SimCluster::NodeText(uint32_t node) const {
   return sim::NodeText(*nodes_[node - 1], ids_, *disk_readers_[node - 1]);
 }
@@ -297,7 +336,12 @@ std::string SimCluster::PathOf(const SnapshotPlace& place) const {
 }
 
 absl::StatusOr<SnapshotCopy> SimCluster::CopySnapshot(const SnapshotPlace& place) {
-  return CopySnapshotOut(disk_readers_[place.node - 1]->seam(), PathOf(place));
+  absl::StatusOr<SnapshotCopy> copy = CopySnapshotOut(disk_readers_[place.node - 1]->seam(), PathOf(place));
+  if (copy.ok() && copy->contents.rows != copy->rows.size()) {
+    auditor_.Note({{"claims.wrong-row-count",
+                    {{"snapshot", place.snapshot}, {"seen", copy->contents.rows}, {"expected", copy->rows.size()}}}});
+  }
+  return copy;
 }
 
 absl::Status SimCluster::PlaceSnapshot(const SnapshotPlace& place, const DirectoryFiles& files) {
@@ -308,7 +352,9 @@ absl::Status SimCluster::PlaceSnapshot(const SnapshotPlace& place, const Directo
   sut::StorageSeam seam;
   seam.env = &env;
   seam.drain_background = [&env] { env.Drain(); };
-  return PlaceSnapshotFiles(seam, PathOf(place), files);
+  absl::Status placed = PlaceSnapshotFiles(seam, PathOf(place), files);
+  if (placed.ok()) nodes_[place.node - 1]->NotePlacedByHand(PathOf(place));
+  return placed;
 }
 
 // --- Determinism -----------------------------------------------------------------------------------------------------

@@ -22,7 +22,9 @@
 #include "harness/cluster/replicas.h"
 #include "harness/intree/intree_cluster.h"
 #include "harness/sim/armed_crashes.h"
+#include "harness/sim/audit/auditor.h"
 #include "harness/sim/disk_reader.h"
+#include "harness/sim/edge_log.h"
 #include "harness/sim/event_queue.h"
 #include "harness/sim/group_watch.h"
 #include "harness/sim/sim_clients.h"
@@ -36,7 +38,9 @@ namespace holdfast::sim {
 struct SimOptions {
   // Added to every reading of a node's clock and to its timers; null in all but the test of the self-check, see
   // SimClock.
-  std::function<int64_t()> clock_skew_us;
+  std::function<int64_t()> clock_skew_us = nullptr;
+  // It is false only in tests of crash points, whose planted bugs the audit would find without any crash.
+  bool audits = true;
 };
 
 class SimCluster final : public IntreeCluster,
@@ -83,6 +87,7 @@ class SimCluster final : public IntreeCluster,
   std::vector<uint32_t> GroupOf(uint32_t object) const override { return groups_.MembersOf(object); }
   absl::StatusOr<std::vector<uint32_t>> MembersOf(uint32_t object) const override { return groups_.PlacesOf(object); }
   bool ChangesGroups() const override { return groups_.AreChanging(); }
+  std::vector<uint32_t> NodesOf(uint32_t object) const override { return auditor_.NodesOf(lines_.Present(object).id); }
   absl::StatusOr<SnapshotCopy> CopySnapshot(const SnapshotPlace& place) override;
   absl::Status PlaceSnapshot(const SnapshotPlace& place, const DirectoryFiles& files) override;
 
@@ -91,10 +96,13 @@ class SimCluster final : public IntreeCluster,
   check::Inspection InspectReplica(const check::ReplicaName& replica) override;
   bool IsQuiet() const override { return groups_.AreQuiet(); }
   std::vector<std::string> WhyNotQuiet() const override { return groups_.WhyNotQuiet(); }
+  Audited Audit(std::optional<int64_t> healed_us) override;
 
   // --- Moments
   uint64_t EventCount() const override { return queue_.events_run() - first_event_; }
   void AfterEvent(uint64_t number, std::function<void()> callback) override;
+  std::vector<int64_t> StampsUs(bool with_writes) const override;
+  const std::vector<Edge>& Edges() const override { return edges_.edges(); }
   void DrawDelaysAnew(uint64_t salt) override { network_.DrawAnew(salt); }
   void EndPlantedBugs() override { planted_bugs_ended_ = true; }
   std::string NodeText(uint32_t node) const override;
@@ -121,10 +129,13 @@ class SimCluster final : public IntreeCluster,
     observer_->OnDiskStruck(node.id().value, effect == faults::DiskEffect::kLatency);
   }
   void OnNodeTorn(SimNode& node) override { crashes_.OnTorn(node); }
-  void OnNodeSending(SimNode& node, sut::TabletId tablet, const sut::raft::Message& message) override {
-    watch_.OnSending(node, tablet, message);
+  void OnNodeAfterDiskError(SimNode& node, uint64_t failed, uint64_t next) override {
+    edges_.OnAfterDiskError(node.id(), failed, next);
   }
-  void OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::OpId applied) override;
+  void OnNodeSending(SimNode& node, sut::TabletId tablet, const sut::raft::Message& message) override {
+    if (is_observed_) watch_.OnSending(node, tablet, message);
+  }
+  void OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::ReplicaId replica, sut::OpId applied) override;
   void OnNodeBegun(SimNode& node, const sut::ApplyObserver::Applied& applied) override;
   void OnNodeApplied(SimNode& node, const sut::ApplyObserver::Applied& applied) override;
   void OnNodeInstalled(SimNode& node, sut::TabletId tablet, sut::OpId op) override;
@@ -138,6 +149,7 @@ class SimCluster final : public IntreeCluster,
   std::string PathOf(const SnapshotPlace& place) const;
 
   ClusterObserver* const observer_;
+  const bool audits_;
   EventQueue queue_;
   SimNetwork network_;
   SimGroups::Nodes nodes_;
@@ -147,6 +159,9 @@ class SimCluster final : public IntreeCluster,
   SimFaults faults_;
   ArmedCrashes crashes_;
   GroupWatch watch_;
+  EdgeLog edges_{&ids_, &queue_};
+  Auditor auditor_{&plan_, &nodes_, this};
+  bool is_observed_ = true;  // Until the audit, the observer and the watch hear what the nodes do.
   bool started_ = false;
   uint64_t first_event_ = 0;  // how many events Start took
   std::multimap<uint64_t, std::function<void()>> after_events_;

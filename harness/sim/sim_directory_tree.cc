@@ -103,6 +103,19 @@ Node SimDirectoryTree::Find(std::string_view path) const {
   return at.node == nullptr ? Node() : *at.node;
 }
 
+bool SimDirectoryTree::IsDurable(std::string_view path) const {
+  const FilePtr written = FindFile(path);
+  Node node = root_;
+  for (std::string_view name = NextComponent(path); !name.empty(); name = NextComponent(path)) {
+    const DirectoryPtr* directory = AsDirectory(&node);
+    if (directory == nullptr) return false;
+    const auto found = (*directory)->durable.find(name);
+    if (found == (*directory)->durable.end()) return false;
+    node = found->second;
+  }
+  return written != nullptr && node == Node(written) && written->durable();
+}
+
 FilePtr SimDirectoryTree::FindFile(std::string_view path) const {
   const Location at = Locate(path);
   const FilePtr* file = AsFile(at.node);

@@ -73,6 +73,8 @@ class SimDirectoryTree {
   // Removes everything, durably.
   void Clear();
 
+  // See SimFileSystem::IsDurable.
+  bool IsDurable(std::string_view path) const;
   // Changes that a loss of power might undo.
   size_t journal_size() const { return journal_.size(); }
   // Calls `visit` for each name below the root, in order of names; with the path from the root.

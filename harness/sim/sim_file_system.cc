@@ -77,6 +77,7 @@ IOStatus SimReadOnlyFileSystem::NewRandomAccessFile(const std::string& path, con
 
 IOStatus SimReadOnlyFileSystem::FileExists(const std::string& path, const IOOptions&, Debug*) {
   if (IOStatus status = CheckAlive(incarnation_); !status.ok()) return status;
+  if (IOStatus status = AdmitRead({DiskRead::Kind::kList, path}); !status.ok()) return status;
   return std::holds_alternative<std::monostate>(tree_->Find(path)) ? IOStatus::NotFound(path) : IOStatus::OK();
 }
 
@@ -84,6 +85,7 @@ IOStatus SimReadOnlyFileSystem::GetChildren(const std::string& path, const IOOpt
                                             Debug*) {
   result->clear();
   if (IOStatus status = CheckAlive(incarnation_); !status.ok()) return status;
+  if (IOStatus status = AdmitRead({DiskRead::Kind::kList, path}); !status.ok()) return status;
   const DirectoryPtr directory = tree_->FindDirectory(path);
   if (directory == nullptr) return IOStatus::NotFound(path);
   for (const auto& [name, node] : directory->written) result->push_back(name);
@@ -127,6 +129,7 @@ IOStatus SimReadOnlyFileSystem::AreFilesSame(const std::string& first, const std
 
 IOStatus SimReadOnlyFileSystem::IsDirectory(const std::string& path, const IOOptions&, bool* is_directory, Debug*) {
   if (IOStatus status = CheckAlive(incarnation_); !status.ok()) return status;
+  if (IOStatus status = AdmitRead({DiskRead::Kind::kList, path}); !status.ok()) return status;
   const Node node = tree_->Find(path);
   if (std::holds_alternative<std::monostate>(node)) return NoSuchPath(path);
   *is_directory = std::holds_alternative<DirectoryPtr>(node);

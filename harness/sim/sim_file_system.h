@@ -82,7 +82,7 @@ struct MutationVerdict {
 
 // A look at the disk by the process (inspections are none).
 struct DiskRead {
-  enum class Kind : uint8_t { kOpen, kRead };
+  enum class Kind : uint8_t { kOpen, kRead, kList };
   Kind kind;
   std::string_view path;
 };
@@ -215,6 +215,8 @@ class SimFileSystem final : public SimReadOnlyFileSystem {
   };
   // nullopt: no file of that name.
   std::optional<DurableBytes> DurableSize(std::string_view path) const;
+  // Returns whether a loss of power can take neither a name on the way to this file, nor any of its bytes.
+  bool IsDurable(std::string_view path) const { return tree_->IsDurable(path); }
   uint64_t TotalBytes() const;
   // Hash of everything that decides the disk's future, durable or not.
   uint64_t StateHash() const { return tree_->StateHash(); }

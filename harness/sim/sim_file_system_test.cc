@@ -38,6 +38,17 @@ TEST(SimFileSystem, HardLinkKeepsTheContentWhenTheOtherNameGoes) {
   EXPECT_EQ(disk.fs.Stat("/two")->link_count, 1u);
 }
 
+TEST(SimFileSystem, AFileIsDurableOnlyWithItsBytesAndItsName) {
+  Disk disk;
+  ASSERT_IO_OK(disk.Append("/one", "content", /*sync=*/true));
+  ASSERT_IO_OK(disk.SyncDirectory("/"));
+  EXPECT_TRUE(disk.fs.IsDurable("/one"));
+  ASSERT_IO_OK(disk.Link("/one", "/two"));
+  EXPECT_FALSE(disk.fs.IsDurable("/two"));
+  ASSERT_IO_OK(disk.Append("/one", "more"));
+  EXPECT_FALSE(disk.fs.IsDurable("/one"));
+}
+
 TEST(SimFileSystem, CreatingOverAnExistingFileCutsItUnderAllItsNames) {
   Disk disk;
   ASSERT_IO_OK(disk.Append("/one", "content"));

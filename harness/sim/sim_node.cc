@@ -107,10 +107,13 @@ struct SimNode::Life final : sut::Timers, sut::Transport, sut::ProbeSink, sut::A
   void Hit(sut::Probe probe, sut::TabletId tablet) override {
     if (dead) return;
     ++machine->probe_count_;
+    if (probe != sut::Probe::kEntriesAppended && probe != sut::Probe::kEntriesSynced) {
+      machine->disk_faults_.PassLandmark(2 * static_cast<uint64_t>(probe) + (tablet == sut::kMasterTablet ? 1 : 0));
+    }
     machine->host_->OnNodeProbe(*machine, probe, tablet);
   }
-  void OnRecovered(sut::TabletId tablet, sut::ReplicaId, sut::OpId applied) override {
-    if (!dead) machine->host_->OnNodeRecovered(*machine, tablet, applied);
+  void OnRecovered(sut::TabletId tablet, sut::ReplicaId replica, sut::OpId applied) override {
+    if (!dead) machine->host_->OnNodeRecovered(*machine, tablet, replica, applied);
   }
   void OnBegun(const Applied& applied) override {
     if (!dead) machine->host_->OnNodeBegun(*machine, applied);
@@ -165,6 +168,8 @@ absl::Status SimNode::Start() {
   if (life_ != nullptr) return absl::FailedPreconditionError("the node's last incarnation is still on the stack");
   if (incarnation_ > 0) disk_->Restart();
   disk_errors_ = 0;
+  failed_shape_.reset();
+  disk_faults_.PassLandmark(UINT64_MAX);
   extra_latency_us_ = 0;
   clock_.BeginLife();
   written_log_.Restart();
@@ -238,12 +243,22 @@ check::Facts SimNode::FactsWith(check::Facts facts) const {
 
 bool SimNode::is_up() const { return life_ != nullptr && !life_->dead; }
 
+bool SimNode::IsSlowed() const {
+  constexpr int64_t kSoundJobUsMax = 10'000;
+  return is_up() && std::max({life_->worker.running_job_us(), life_->log_worker.running_job_us(),
+                              life_->reader.running_job_us(), extra_latency_us_}) > kSoundJobUsMax;
+}
+
 const sut::Node* SimNode::node() const { return is_up() ? life_->node.get() : nullptr; }
 
 MutationVerdict SimNode::OnMutation(const Mutation& mutation) {
   using Action = MutationVerdict::Action;
   if (!is_up()) return {};
   written_log_.OnMutation(mutation);
+  if (mutation.kind == MutationKind::kSync || mutation.kind == MutationKind::kSyncDirectory) {
+    for (auto& [inode, paths] : unsynced_by_hand_) paths.erase(std::string(mutation.path));
+    std::erase_if(unsynced_by_hand_, [](const auto& file) { return file.second.empty(); });
+  }
   ++mutation_count_;
   mutation_digest_ =
       sut::Mix({mutation_digest_, static_cast<uint64_t>(mutation.kind), mutation.bytes, mutation.path.size()});
@@ -259,7 +274,7 @@ MutationVerdict SimNode::OnMutation(const Mutation& mutation) {
     case SimNodeHost::PointFate::kProceed:
       break;
   }
-  if (!is_up() || disk_faults_.empty()) return {};
+  if (!is_up()) return {};
   const auto strike = Meet({OperationOf(mutation.kind), mutation.path, mutation.target});
   if (!strike) return {};
   switch (strike->effect) {
@@ -283,19 +298,24 @@ MutationVerdict SimNode::OnMutation(const Mutation& mutation) {
 bool SimNode::OnRead(const DiskRead& read) {
   // What reads while none of the node's code runs is an inspection, which looks at a running store.
   if (!is_up() || !OnStack()) return true;
-  ++read_count_;
-  if (host_->OnNodeRead(*this) == SimNodeHost::PointFate::kFail) {
-    ++disk_errors_;
-    return false;
+  using enum faults::DiskOperation;
+  const auto operation = read.kind == DiskRead::Kind::kOpen   ? kOpen
+                         : read.kind == DiskRead::Kind::kRead ? kRead
+                                                              : kList;
+  // Stored findings name reads by their numbers, in which listings do not count.
+  if (operation != kList) {
+    ++read_count_;
+    if (host_->OnNodeRead(*this) == SimNodeHost::PointFate::kFail) {
+      ++disk_errors_;
+      return false;
+    }
   }
-  if (disk_faults_.empty()) return true;
-  const bool opens = read.kind == DiskRead::Kind::kOpen;
-  const auto strike =
-      Meet({opens ? faults::DiskOperation::kOpen : faults::DiskOperation::kRead, read.path, /*target=*/{}});
+  const auto strike = Meet({operation, read.path, /*target=*/{}});
   return !strike || strike->effect == faults::DiskEffect::kLatency;
 }
 
 std::optional<faults::DiskFaultSet::Strike> SimNode::Meet(const faults::DiskFaultSet::Operation& operation) {
+  if (failed_shape_) host_->OnNodeAfterDiskError(*this, *std::exchange(failed_shape_, {}), operation.Shape());
   const auto strike = disk_faults_.OnOperation(operation);
   if (!strike) return strike;
   host_->OnNodeDiskStruck(*this, strike->effect);
@@ -305,6 +325,7 @@ std::optional<faults::DiskFaultSet::Strike> SimNode::Meet(const faults::DiskFaul
     disk_damaged_ = true;
   } else {
     ++disk_errors_;
+    failed_shape_ = operation.Shape();
   }
   return strike;
 }
@@ -343,6 +364,19 @@ size_t SimNode::Rot(const faults::DiskRot& rot, uint64_t salt) {
   }
   disk_damaged_ = disk_damaged_ || !flips.empty();
   return flips.size();
+}
+
+void SimNode::NotePlacedByHand(const std::string& directory) {
+  for (const std::string& name : disk_->ListDirectory(directory).value_or(std::vector<std::string>())) {
+    const std::string file = absl::StrCat(directory, "/", name);
+    unsynced_by_hand_[disk_->Stat(file)->inode] = {file, directory, directory.substr(0, directory.rfind('/'))};
+  }
+}
+
+bool SimNode::IsUnsyncedByHand(const std::string& file) const {
+  if (unsynced_by_hand_.empty()) return false;
+  const auto info = disk_->Stat(file);
+  return info.ok() && unsynced_by_hand_.contains(info->inode);
 }
 
 bool SimNode::OnStack() const { return starting_ || queue_->running().node == id().value; }

@@ -12,8 +12,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,8 +58,10 @@ class SimNodeHost {
   virtual void OnNodeDelivery(SimNode& node) = 0;
   virtual void OnNodeTorn(SimNode& node) = 0;
   virtual void OnNodeDiskStruck(SimNode& node, faults::DiskEffect effect) = 0;
+  // The node has used its disk again after an error. The numbers are the shapes of the two operations.
+  virtual void OnNodeAfterDiskError(SimNode& node, uint64_t failed, uint64_t next) = 0;
   virtual void OnNodeSending(SimNode& node, sut::TabletId tablet, const sut::raft::Message& message) = 0;
-  virtual void OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::OpId applied) = 0;
+  virtual void OnNodeRecovered(SimNode& node, sut::TabletId tablet, sut::ReplicaId replica, sut::OpId applied) = 0;
   virtual void OnNodeBegun(SimNode& node, const sut::ApplyObserver::Applied& applied) = 0;
   virtual void OnNodeApplied(SimNode& node, const sut::ApplyObserver::Applied& applied) = 0;
   virtual void OnNodeInstalled(SimNode& node, sut::TabletId tablet, sut::OpId op) = 0;
@@ -125,6 +129,8 @@ class SimNode final : private MutationObserver {
   // Returns the facts of a violation, with those that name this node.
   check::Facts FactsWith(check::Facts facts) const;
   bool is_up() const;
+  // Returns whether a job takes longer than any does on a sound disk. Such jobs outlast their fault.
+  bool IsSlowed() const;
   // Returns the number of the node's present life, or of its last one if it is down. They count from 1.
   uint32_t incarnation() const { return incarnation_; }
   // The running node; null if it is down or still starting.
@@ -133,6 +139,10 @@ class SimNode final : private MutationObserver {
   SimFileSystem& disk() { return *disk_; }
   // Returns what the incarnation has given to its Raft log.
   WrittenLog& written_log() { return written_log_; }
+  // Operators do not sync what they place. The files of this directory, and its name, count as unsynced from this call
+  // until the node syncs them.
+  void NotePlacedByHand(const std::string& directory);
+  bool IsUnsyncedByHand(const std::string& file) const;
   // Returns the path of the data directory on the simulated disk.
   static std::string root() { return "/sim"; }
 
@@ -168,6 +178,8 @@ class SimNode final : private MutationObserver {
   SimClock clock_;
   const std::shared_ptr<SimFileSystem> disk_;
   WrittenLog written_log_;
+  // For each inode that was placed by hand, the paths that the node has yet to sync.
+  std::map<uint64_t, std::set<std::string>> unsynced_by_hand_;
   uint32_t incarnation_ = 0;
   uint64_t pauses_ = 0;
   bool starting_ = false;
@@ -179,6 +191,7 @@ class SimNode final : private MutationObserver {
   uint64_t delivery_count_ = 0;
   faults::DiskFaultSet disk_faults_;
   uint64_t disk_errors_ = 0;
+  std::optional<uint64_t> failed_shape_;  // of the last operation, if a fault made it fail
   bool disk_damaged_ = false;
   int64_t extra_latency_us_ = 0;  // that slow operations have added, and no job has taken yet
   // The incarnation that lives, or is dead and not yet destroyed.

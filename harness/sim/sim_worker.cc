@@ -37,6 +37,7 @@ SimWorker::Draw SimWorker::DrawFor(sut::LogicalIdentity identity, uint32_t occur
 
 void SimWorker::Begin(Job job) {
   busy_ = true;
+  job_us_ = job.draw.latency_us;
   const int64_t start_us = queue_->now_us();
   const int64_t end_us = start_us + job.draw.latency_us;
   const int64_t effect_us = job.draw.position == EffectPosition::kStart    ? start_us
@@ -51,6 +52,7 @@ void SimWorker::Begin(Job job) {
 
 void SimWorker::Finish(std::function<void()> done) {
   if (const int64_t extra_us = std::exchange(extra_latency_us_, 0); extra_us > 0) {
+    job_us_ += extra_us;
     queue_->Schedule(queue_->now_us() + extra_us, options_.owner,
                      [this, done = std::move(done)]() mutable { Finish(std::move(done)); });
     return;

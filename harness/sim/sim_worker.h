@@ -46,6 +46,8 @@ class SimWorker final : public sut::Worker {
   Draw DrawFor(sut::LogicalIdentity identity, uint32_t occurrence) const;
   size_t waiting() const { return waiting_.size(); }
   bool busy() const { return busy_; }
+  // Returns how long the running job takes, as far as that is known, or 0 if none runs.
+  int64_t running_job_us() const { return busy_ ? job_us_ : 0; }
 
  private:
   // More than this many jobs waiting is a leak in the node.
@@ -62,6 +64,7 @@ class SimWorker final : public sut::Worker {
   Options options_;
   EventQueue* const queue_;
   bool busy_ = false;
+  int64_t job_us_ = 0;
   int64_t extra_latency_us_ = 0;  // of the running job
   std::deque<Job> waiting_;
   absl::flat_hash_map<uint64_t, uint32_t> occurrences_;

@@ -29,5 +29,7 @@ target_link_options(holdfast-mutants PRIVATE -Wl,--allow-multiple-definition)
 holdfast_put_rocksdb_inside(holdfast-mutants)
 
 holdfast_command_test(mutant_sites LABELS unit short COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sites_test.py)
+holdfast_command_test(audit_of_mutants LABELS scenario NEEDS holdfast-mutants
+  COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/audit_test.py $<TARGET_FILE:holdfast-mutants>)
 holdfast_command_test(mutants LABELS nightly TIMEOUT 7200
   COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/hunt.py $<TARGET_FILE:holdfast-mutants> --at-least=100)

@@ -47,7 +47,14 @@ class HuntTest(unittest.TestCase):
             plans = [pathlib.Path(f"{number}.plan") for number in range(20)]
             MadeUpHunt(pathlib.Path(), 23, mutants, together).try_plans(plans, jobs)
             self.assertEqual([mutant.found_after for mutant in mutants], [*range(1, 21), None, None, None])
-            self.assertEqual([mutant.reached for mutant in mutants[20:]], [20, 20, 0])
+            self.assertEqual([len(mutant.reached) for mutant in mutants[20:]], [20, 20, 0])
+
+    def test_a_survivor_runs_alone_on_the_plans_that_reach_it(self) -> None:
+        plans = [pathlib.Path(f"{number}.plan") for number in range(5)]
+        for reached, found_after in [([2, 4, 5], 4), ([2, 5], None)]:
+            mutant = hunt.Mutant(3, "file", 1, "drop", "code", reached)
+            MadeUpHunt(pathlib.Path(), 23, [mutant], 1).try_alone(mutant, plans)
+            self.assertEqual(mutant.found_after, found_after)
 
 
 if __name__ == "__main__":

@@ -35,7 +35,7 @@ struct Finding {
   size_t minimizing_runs = 0;
   run::Result result = {};  // of `minimal`, with history and timeline
   // The result of the same plan when all replicas are looked at after each change. A defect may show there long before
-  // a judge would notice it, and in another form. Absent if no such run was made, or if it did not fail.
+  // a judge would notice it, and in another form. Of a missing sync, it is the harm. Absent if no such run failed.
   std::optional<run::Result> first_sign = {};
   // How many further runs were made, and how many of them failed in the same way. Set only for runs in processes.
   uint32_t repeats = 0;

@@ -64,8 +64,31 @@ absl::Status RecordOnce(const run::Result& wanted, const Options& options, Findi
   return absl::OkStatus();
 }
 
+// The audit sees a missing sync in plans that lose nothing by it. Other plans show the harm, and both are one cause. So
+// the harm that a loss of power does in this plan stands in for its first sign. The seed decides what the loss takes.
+void FindHarmOfPowerLoss(const Options& options, Finding* finding) {
+  constexpr uint64_t kSeeds = 8;
+  Trial trial = finding->minimal;
+  trial.mutable_plan()->clear_skip_epilogue();
+  const auto run = [&](bool loses_power) {
+    trial.mutable_plan()->set_skip_power_loss(!loses_power);
+    return RunIsolated(trial, {.system = options.system}, options.isolated()).value_or(TrialReport()).result();
+  };
+  for (uint64_t i = 0; i < kSeeds; ++i) {
+    trial.mutable_plan()->set_seed(finding->minimal.plan().seed() + i);
+    const run::Result result = run(/*loses_power=*/true);
+    if (result.verdict() != run::Result::FAIL || options.same_failure(result, finding->result)) continue;
+    // What shows without the loss, too, is another defect.
+    if (!options.same_failure(run(/*loses_power=*/false), finding->result)) continue;
+    finding->first_sign = result;
+    return finding->result.add_notes("with a loss of power, the same steps show this: " + HeadlineText(result));
+  }
+}
+
 // Runs the minimal plan once more with a look at all replicas after each change.
 void FindFirstSign(const Options& options, Finding* finding) {
+  const auto& violations = finding->result.violations();
+  if (!violations.empty() && violations[0].code() == "claims.not-synced") return FindHarmOfPowerLoss(options, finding);
   const absl::StatusOr<TrialReport> report =
       RunIsolated(finding->minimal, {.system = options.system, .runner = {.looks_always = true}}, options.isolated());
   if (!report.ok() || report->result().verdict() != run::Result::FAIL) return;

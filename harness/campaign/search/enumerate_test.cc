@@ -10,16 +10,21 @@
 #include "harness/campaign/output/result_text.h"
 #include "harness/campaign/workers/isolated.h"
 #include "harness/plan/plan_text.h"
-#include "harness/run/testing/test_system.h"
+#include "harness/sim/simulated_system.h"
 
 namespace holdfast::campaign {
 namespace {
+
+System* UnauditedSystem() {
+  static auto* const kSystem = new sim::SimulatedSystem({.audits = false});
+  return kSystem;
+}
 
 using Findings = std::vector<std::pair<Trial, run::Result>>;
 
 Options TwoJobs() {
   Options options;
-  options.system = run::TestSystem();
+  options.system = UnauditedSystem();
   options.pool.jobs = 2;
   return options;
 }
@@ -46,7 +51,7 @@ EnumerationSummary EnumerateGood(const plan::Plan& plan, const EnumerateOptions&
 void ExpectReplays(const Findings& findings) {
   ASSERT_FALSE(findings.empty());
   const auto& [trial, result] = findings.front();
-  const absl::StatusOr<TrialReport> again = RunIsolated(trial, {.system = run::TestSystem()}, {});
+  const absl::StatusOr<TrialReport> again = RunIsolated(trial, {.system = UnauditedSystem()}, {});
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_TRUE(SameFailure(again->result(), result));
   EXPECT_EQ(again->result().history_digest(), result.history_digest());

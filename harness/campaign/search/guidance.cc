@@ -39,10 +39,12 @@ bool Guidance::Learn(const plan::Plan& plan, const std::vector<std::string>& fea
   return true;
 }
 
+bool Guidance::Mutates(uint64_t seed) const { return !kept_.empty() && sut::MixBits(seed) % 2 == 0; }
+
 std::optional<plan::Plan> Guidance::Mutated(const plan::Plan& fresh, uint64_t seed,
                                             const plan::Capabilities& system) const {
   sut::Prng random(sut::Mix({seed, 0x67756964}));
-  if (kept_.empty() || random.OneIn(2)) return std::nullopt;
+  if (!Mutates(seed)) return std::nullopt;
   const plan::Plan& base = kept_[random.NextBelow(kept_.size())];
   return plan::Mutate(base, fresh, random.Next(), system);
 }

@@ -32,6 +32,7 @@ class Guidance {
   bool Learn(const plan::Plan& plan, const std::vector<std::string>& features);
   // A mutation to run instead of `fresh`, which serves as its donor; none where `fresh` itself is due.
   std::optional<plan::Plan> Mutated(const plan::Plan& fresh, uint64_t seed, const plan::Capabilities& system) const;
+  bool Mutates(uint64_t seed) const;
 
   size_t kept() const { return kept_.size(); }
   size_t features() const { return seen_.size(); }

@@ -30,25 +30,35 @@ bool RandomPlans::IsSelfChecked(uint64_t number) const {
   return options_.system->capabilities().deterministic && every > 0 && number % every == 0;
 }
 
+plan::Plan RandomPlans::DrawPlan(uint64_t number) const {
+  const Settings& settings = options_.settings;
+  const plan::Capabilities& system = options_.system->capabilities();
+  if (system.can(plan::Ability::kDrills)) {
+    return plan::GenerateDrillPlan(settings.seed(), number, *plan::DrillFaultsNamed(settings.use().faults()), system);
+  }
+  const uint64_t seed = sut::Mix({settings.seed(), number});
+  if (auto follow_up = DrawFollowUp(leads_, profiles_.Of(number), seed, system)) return *std::move(follow_up);
+  const plan::Steering& steering = steering_.contains(number) ? steering_.at(number) : aimed_;
+  plan::Plan plan = plan::GeneratePlan(seed, profiles_.Of(number), system, steering);
+  // A plan without a snapshot says nothing about a user's backup. Some profiles have no other plans.
+  constexpr uint64_t kDrawsMax = 10;
+  const auto saves = [](const plan::Step& step) { return step.snapshot().has_create(); };
+  for (uint64_t draw = 2; draw <= kDrawsMax && !settings.use().save().empty(); ++draw) {
+    if (std::ranges::any_of(plan.steps(), saves)) break;
+    plan = plan::GeneratePlan(sut::Mix({settings.seed(), number, draw}), profiles_.Of(number), system);
+  }
+  return plan;
+}
+
 Trial RandomPlans::TrialOf(uint64_t number) const {
   const Settings& settings = options_.settings;
   const plan::Capabilities& system = options_.system->capabilities();
   Trial trial;
   plan::Plan* const plan = trial.mutable_plan();
   const bool is_drill = system.can(plan::Ability::kDrills);
-  const plan::Steering& steering = steering_.contains(number) ? steering_.at(number) : aimed_;
-  *plan = is_drill ? plan::GenerateDrillPlan(settings.seed(), number, *plan::DrillFaultsNamed(settings.use().faults()),
-                                             system)
-                   : plan::GeneratePlan(sut::Mix({settings.seed(), number}), profiles_.Of(number), system, steering);
-  // A plan without a snapshot says nothing about a user's backup. Some profiles have no other plans.
-  constexpr uint64_t kDrawsMax = 10;
-  const auto saves = [](const plan::Step& step) { return step.snapshot().has_create(); };
-  for (uint64_t draw = 2; draw <= kDrawsMax && !is_drill && !settings.use().save().empty(); ++draw) {
-    if (std::ranges::any_of(plan->steps(), saves)) break;
-    *plan = plan::GeneratePlan(sut::Mix({settings.seed(), number, draw}), profiles_.Of(number), system);
-  }
+  *plan = DrawPlan(number);
   if (settings.guided() && !is_drill) {
-    std::optional<plan::Plan> mutated = guidance_.Mutated(*plan, sut::Mix({settings.seed(), number, 1}), system);
+    std::optional<plan::Plan> mutated = guidance_.Mutated(*plan, MutationSeed(number), system);
     if (mutated) *plan = *std::move(mutated);
   }
   *plan->mutable_bugs() = settings.bugs();
@@ -66,13 +76,25 @@ Trial RandomPlans::TrialOf(uint64_t number) const {
   return trial;
 }
 
+void RandomPlans::Learn(uint64_t number, const TrialReport& report, Aim* aim) const {
+  for (const std::string& pair : report.result().pairs()) ++(*aim->mutable_since())[pair];
+  // A mutation can't be drawn again at the end of the round.
+  if (!guidance_.Mutates(MutationSeed(number))) CountEdges(number, report, aim->mutable_rarities());
+}
+
 void RandomPlans::AimFor(uint64_t number, Aim* aim) {
-  if (aim->round() < number / kAimRoundPlans) {
-    aim->set_round(number / kAimRoundPlans);
-    for (const auto& [pair, plans] : aim->since()) (*aim->mutable_before())[pair] += plans;
-    aim->clear_since();
-  }
-  aimed_.pairs = {aim->before().begin(), aim->before().end()};
+  const auto take_aim = [&] {
+    aimed_.pairs = {aim->before().begin(), aim->before().end()};
+    leads_ = aim->rarities().leads();
+  };
+  take_aim();
+  if (aim->round() >= number / kAimRoundPlans) return;
+  ChooseLeads(
+      profiles_, [this](uint64_t earlier) { return DrawPlan(earlier); }, aim->mutable_rarities());
+  aim->set_round(number / kAimRoundPlans);
+  for (const auto& [pair, plans] : aim->since()) (*aim->mutable_before())[pair] += plans;
+  aim->clear_since();
+  take_aim();
 }
 
 absl::Status RandomPlans::Run(const Part& part) {
@@ -115,9 +137,7 @@ absl::Status RandomPlans::Run(const Part& part) {
                         if (settings.guided() && report.result().verdict() != run::Result::BROKEN) {
                           reached.emplace(number, FeaturesOf(report.result()));
                         }
-                        for (const std::string& pair : report.result().pairs()) {
-                          if (aims) ++(*aim->mutable_since())[pair];
-                        }
+                        if (aims) Learn(number, report, aim);
                         part.done(number, report);
                         steering_.erase(number);
                         is_stopped = !part.go_on();

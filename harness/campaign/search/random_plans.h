@@ -1,7 +1,8 @@
 // The random plans of a campaign.
 //
 // In the simulator, plans go in rounds, and aim at the pairs of a phase and a disturbance that earlier rounds met
-// least. So plan i is a function of (seed, i, profiles, bugs), and so is its result: neither depends on the number of
+// least. Some follow up what was rare in the last round (follow_ups.h).
+// So plan i is a function of (seed, i, profiles, bugs), and so is its result: neither depends on the number of
 // children that share the work. Every so-many-th plan runs twice in its child, and both runs must agree: the
 // determinism self-check. A guided campaign has shorter rounds, and mutates in each what was worth it in those before.
 // In real processes a result is one of many that a plan may have, and no plan runs twice. There the settings and the
@@ -19,6 +20,7 @@
 
 #include "absl/status/status.h"
 #include "harness/campaign/options.h"
+#include "harness/campaign/search/follow_ups.h"
 #include "harness/campaign/search/guidance.h"
 #include "harness/plan/generate/profile_set.h"
 #include "harness/plan/generate/steering.h"
@@ -53,6 +55,11 @@ class RandomPlans {
   absl::Status Run(const Part& part);
 
  private:
+  // Returns the plan before guidance and the user's flags have changed it.
+  plan::Plan DrawPlan(uint64_t number) const;
+  uint64_t MutationSeed(uint64_t number) const { return sut::Mix({options_.settings.seed(), number, 1}); }
+  // Notes what a run in the simulator has met.
+  void Learn(uint64_t number, const TrialReport& report, Aim* aim) const;
   // Takes in what the last round has met, if this plan belongs to a later one.
   void AimFor(uint64_t number, Aim* aim);
 
@@ -60,6 +67,7 @@ class RandomPlans {
   const plan::ProfileSet profiles_;
   Guidance guidance_;
   plan::Steering aimed_;                         // of the present round in the simulator
+  Leads leads_;                                  // likewise
   std::map<uint64_t, plan::Steering> steering_;  // of the plans that are under way
 };
 

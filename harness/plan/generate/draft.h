@@ -39,6 +39,7 @@ class Draft {
     uint64_t exports = 0;
     uint64_t imports = 0;
     uint64_t group_changes = 0;
+    uint64_t disk_losses = 0;  // They count as changes of groups, too.
     uint64_t leases = 0;
     uint64_t splits = 0;
   };

@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "harness/plan/generate/arguments.h"
 #include "harness/plan/generate/draft.h"
 #include "harness/plan/generate/encounter_draft.h"
 #include "harness/plan/generate/fit_profile.h"
@@ -169,9 +170,12 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   if (draft.SideDraw(0x72656c61) % 1000 < profile.relay_permille) AddRelays(&draft);
   if (draft.shape().tablets_at_start() != 0) AddSplits(&draft);
   if (waits_for_probes && draft.Chance(profile.unlucky_permille)) AddUnluckyPlaces(&draft);
+  const bool may_have_lots = system.deterministic && waits_for_probes && draft.faults().CanStrike("disk");
+  if (may_have_lots && draft.Chance(profile.unlucky_permille / 2)) AddUnluckyLots(&draft);
   const bool is_calm = has_schedules && draft.shape().tablets_at_start() == 0 && draft.SideDraw(0x63616c6d) % 10 == 0;
   generated.plan = draft.Finish();
   if (is_calm) RemoveDisturbances(&generated.plan);
+  if (system.deterministic) VaryArguments(&generated.plan);
   generated.plan.set_skip_epilogue(profile.skips_epilogue);
   // Elsewhere only the restore after the loss of power shows that snapshots are durable.
   if (!profile.skips_epilogue && system.snapshots && system.snapshots->in_replicas) {

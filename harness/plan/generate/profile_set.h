@@ -23,6 +23,7 @@ class ProfileSet {
 
   const std::string& name() const { return name_; }  // as asked for
   bool is_default() const { return name_ == "default"; }
+  size_t size() const { return profiles_.size(); }
   // The profile of a campaign's plan with this number.
   const Profile& Of(uint64_t number) const { return profiles_[number % profiles_.size()]; }
 

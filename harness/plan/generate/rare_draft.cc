@@ -102,7 +102,7 @@ void GapInHistory(uint64_t at_us, Draft* draft) {
 }
 
 void TwoImports(uint64_t at_us, Draft* draft) {
-  if (draft->counts().group_changes > 0) return ManyRestores(at_us, draft);
+  if (!draft->tables().can_import()) return ManyRestores(at_us, draft);
   const CreatedSnapshot snapshot = draft->snapshots().Create(at_us);
   const Exported exported = draft->tables().Export(at_us + Ms(1500), snapshot);
   for (const uint32_t shift : {0U, 1U}) {

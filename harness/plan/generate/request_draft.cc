@@ -18,7 +18,7 @@ bool HasKind(Draft* draft) {
 bool NeedsNothing(Draft* /*draft*/) { return true; }
 bool CanMove(Draft* draft) { return HasKind<Kind::kLeaderMove>(draft) && draft->shape().replication_factor() > 1; }
 bool CanChangeGroup(Draft* draft) { return draft->profile().changes_groups && draft->tables().can_change_groups(); }
-bool CanImport(Draft* draft) { return draft->counts().group_changes == 0; }
+bool CanImport(Draft* draft) { return draft->tables().can_import(); }
 bool CanSchedule(Draft* draft) { return draft->profile().schedule_permille > 0; }
 bool HasSchedule(Draft* draft) { return draft->schedules().first() != nullptr; }
 
@@ -116,6 +116,10 @@ Step* ImportAndRestore(const Exported& exported, uint64_t import_us, uint64_t re
   const CreatedSnapshot imported = draft->Chance(700) ? draft->tables().Import(import_us, exported, /*shift=*/0)
                                                       : draft->tables().Import(import_us, exported);
   Step* const step = draft->last();
+  if (draft->swarm().has(Kind::kDropSnapshot) && draft->Chance(300)) {  // The operator gives it up.
+    draft->snapshots().Drop(restore_us, imported.number);
+    return step;
+  }
   draft->snapshots().Restore(restore_us, imported.number);
   draft->clients().Observe(restore_us + draft->BetweenMs(300, 1500), imported);
   return step;

@@ -69,7 +69,7 @@ void AddSplits(Draft* draft) {
   if (draft->Chance(200)) draft->options()->set_split_after_bytes(draft->Between(30, 300));
   const uint64_t splits = draft->Between(1, draft->shape().tablets_per_table());
   while (draft->counts().splits < splits) AddSplitNearAny(draft);
-  if (draft->SideDraw(0x61637273) % 1000 < 200 && draft->counts().group_changes == 0) AddImportAcrossSplit(draft);
+  if (draft->SideDraw(0x61637273) % 1000 < 200 && draft->tables().can_import()) AddImportAcrossSplit(draft);
 }
 
 }  // namespace holdfast::plan

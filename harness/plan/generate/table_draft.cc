@@ -14,18 +14,24 @@ constexpr uint32_t kFirstImport = 1'000;  // above the numbers of snapshots that
 
 bool TableDraft::can_change_groups() const {
   const bool damages_disks = draft_->profile().disk_permille > 0 && draft_->swarm().has(Kind::kDiskDamage);
-  return !damages_disks && draft_->counts().imports == 0;
+  return !damages_disks && (draft_->counts().imports == 0 || draft_->system().deterministic);
+}
+
+bool TableDraft::can_import() const {
+  return (draft_->system().deterministic ? draft_->counts().disk_losses : draft_->counts().group_changes) == 0;
 }
 
 bool TableDraft::can_lose_disk() const {
   const Shape& shape = draft_->shape();
-  return can_change_groups() && MasterCount(shape) < shape.nodes() && shape.replication_factor() >= 3;
+  return can_change_groups() && draft_->counts().imports == 0 && MasterCount(shape) < shape.nodes() &&
+         shape.replication_factor() >= 3;
 }
 
 bool TableDraft::LoseDisk(uint64_t at_us, Range restart_after_us) {
   if (!can_lose_disk()) return false;
   const uint32_t masters = MasterCount(draft_->shape());
   ++draft_->mutable_counts()->group_changes;
+  ++draft_->mutable_counts()->disk_losses;
   fault::DiskLoss* loss = draft_->AddFault(at_us)->mutable_disk_loss();
   *loss->mutable_target() = draft_->Node(static_cast<uint32_t>(draft_->Between(masters + 1, draft_->shape().nodes())));
   loss->set_restart_after_us(Draw(restart_after_us, draft_->random()));

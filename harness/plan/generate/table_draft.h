@@ -1,6 +1,6 @@
 // Steps of a drafted plan that concern whole tables: drops, exports and imports, and which nodes hold their replicas.
 //
-// A plan damages disks, imports snapshots or changes groups. It does not change groups if it does one of the others.
+// A plan that changes groups damages no disk. It imports snapshots only in the simulator, and if it loses no disk.
 
 #ifndef HARNESS_PLAN_GENERATE_TABLE_DRAFT_H_
 #define HARNESS_PLAN_GENERATE_TABLE_DRAFT_H_
@@ -40,6 +40,7 @@ class TableDraft {
 
   bool can_change_groups() const;
   bool can_lose_disk() const;
+  bool can_import() const;
   // These return whether the step was put in.
   // Removes the replica, adds one, or replaces it.
   bool ChangeReplicas(uint64_t at_us, Membership::Kind kind, fault::Target target);

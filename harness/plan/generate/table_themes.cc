@@ -74,8 +74,7 @@ void PlayImportedSnapshot(uint64_t at_us, Draft* draft) {
   const auto snapshot = draft->snapshots().Create(at_us);
   draft->clients().AddBurst({.at_us = at_us, .spread_us = Ms(800), .count = draft->Between(4, 10)});
   const uint64_t export_us = at_us + draft->BetweenMs(900, 2500);
-  // An operator places directories only at replicas that exist.
-  if (draft->counts().group_changes > 0) return draft->snapshots().Restore(export_us, snapshot.number);
+  if (!draft->tables().can_import()) return draft->snapshots().Restore(export_us, snapshot.number);
   const auto exported = draft->tables().Export(export_us, snapshot);
   if (draft->Chance(200)) draft->snapshots().Drop(export_us + draft->BetweenMs(50, 400), snapshot.number);
   if (draft->Chance(250)) draft->tables().Damage(export_us + draft->BetweenMs(10, 400), exported);

@@ -69,4 +69,21 @@ void AddUnluckyPlaces(Draft* draft) {
   }
 }
 
+void AddUnluckyLots(Draft* draft) {
+  const auto lots = static_cast<uint32_t>(draft->Between(12, 60));
+  for (uint32_t node = 1; node <= draft->shape().nodes(); ++node) {
+    fault::Disk* const disk = draft->AddFault(draft->Between(0, draft->duration_us() / 2))->mutable_disk();
+    *disk->mutable_target() = draft->Node(node);
+    disk->set_lasting(true);
+    disk->set_lots(lots);
+    disk->set_nth(static_cast<uint32_t>(draft->Between(1, lots)));
+    // Errors of the log stop the node, which then passes few other places.
+    constexpr std::array kSparingTheLog = {fault::SST, fault::SNAPSHOT, fault::TMP, fault::OTHER};
+    if (draft->Chance(500)) continue;
+    disk->set_path_class(kSparingTheLog[draft->random()->NextBelow(kSparingTheLog.size())]);
+    disk->set_lots(lots / 4);
+    disk->set_nth(1 + disk->nth() % disk->lots());
+  }
+}
+
 }  // namespace holdfast::plan

@@ -13,6 +13,8 @@ namespace holdfast::plan {
 
 // The places are among those that the steps so far can reach. REQUIRES: the system has probes.
 void AddUnluckyPlaces(Draft* draft);
+// From a random moment on, disks fail once at each place of a lot; see disk.proto. REQUIRES: the system is simulated.
+void AddUnluckyLots(Draft* draft);
 
 }  // namespace holdfast::plan
 

@@ -106,7 +106,7 @@ absl::Status PlanSoFar::CheckLossOfDisk(uint32_t node) {
     return Refuse("the loss of a disk with replication factor ", plan.shape().replication_factor(),
                   " is more than the cluster survives; only a plan with safety_only may do that");
   }
-  return Note(Deed::kChangeGroup);
+  return Note(Deed::kLoseDisk);
 }
 
 absl::Status PlanSoFar::CheckDamage() {
@@ -119,11 +119,16 @@ absl::Status PlanSoFar::CheckDamage() {
 absl::Status PlanSoFar::Note(Deed deed) {
   std::set<Deed> deeds = deeds_;
   deeds.insert(deed);
-  if (!plan.safety_only() && deeds.contains(Deed::kChangeGroup)) {
-    if (deeds.contains(Deed::kPlaceFiles)) {
+  if (!plan.safety_only() && (deeds.contains(Deed::kChangeGroup) || deeds.contains(Deed::kLoseDisk))) {
+    if (deeds.contains(Deed::kPlaceFiles) && deeds.contains(Deed::kLoseDisk)) {
+      return Refuse(
+          "an import together with the loss of a disk: no replica is replaced until the import is restored, which "
+          "needs every replica; only a plan with safety_only may do both");
+    }
+    if (deeds.contains(Deed::kPlaceFiles) && !system.deterministic) {
       return Refuse(
           "an import together with changes of groups: what is placed by hand is placed at the replicas that there "
-          "are; only a plan with safety_only may do both");
+          "are; on real servers, only a plan with safety_only may do both");
     }
     if (deeds.contains(Deed::kDamageDisk)) {
       return Refuse("damage to a disk together with changes of groups may be more than a group survives; only a plan ",

@@ -54,7 +54,7 @@ class PlanSoFar final : public faults::PlanRules {
 
   // What a plan can't do together with changes of groups, unless it is for safety only. Each step that does one of
   // these says so.
-  enum class Deed : uint8_t { kDamageDisk, kPlaceFiles, kChangeGroup };
+  enum class Deed : uint8_t { kDamageDisk, kPlaceFiles, kChangeGroup, kLoseDisk };
   absl::Status Note(Deed deed);
 
   const Plan& plan;

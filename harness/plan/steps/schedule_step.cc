@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "faults/refuse.h"
+#include "harness/plan/steps/boundary_text.h"
 #include "harness/plan/steps/step_kinds.h"
 #include "harness/plan/validate.h"
 
@@ -41,6 +42,7 @@ std::string RhythmText(const Rhythm& rhythm) {
 }
 
 absl::Status CheckMoment(const ScheduleOperation::Restore& restore, PlanSoFar* plan) {
+  if (!Boundary_IsValid(restore.boundary())) return Refuse("unknown boundary");
   if (restore.has_undoes() && !plan->restorations.contains(restore.undoes())) {
     return Refuse("undoing of restoration ", restore.undoes(), ", which no earlier step asks for");
   }
@@ -85,7 +87,13 @@ class ScheduleKind final : public StepKind {
     const ScheduleOperation::Restore& restore = operation.restore();
     return text("restore by", " (restoration ", restore.restoration(), ") to ",
                 restore.has_undoes() ? absl::StrCat("just before restoration ", restore.undoes())
-                                     : SpanText(restore.back_us()) + " ago");
+                                     : SpanText(restore.back_us()) + " ago" + BoundaryText(restore.boundary()));
+  }
+
+  bool Simplify(Step* step) const override {
+    if (step->schedule().restore().boundary() == NO_BOUNDARY) return false;
+    step->mutable_schedule()->mutable_restore()->clear_boundary();
+    return true;
   }
 
   std::string Group(const Step& step) const override {

@@ -4,6 +4,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "faults/refuse.h"
+#include "harness/plan/steps/boundary_text.h"
 #include "harness/plan/steps/step_kinds.h"
 
 namespace holdfast::plan {
@@ -30,6 +31,7 @@ absl::Status CheckRestore(const SnapshotOperation::Restore& restore, PlanSoFar* 
     return Refuse("truncated_permille ", restore.truncated_permille(), "; it has to be below 1000");
   if (restore.truncated_permille() > 0 && !plan->system.snapshots->refuses_truncated)
     return Refuse(plan->system.name, " does not notice truncated snapshots");
+  if (!Boundary_IsValid(restore.boundary())) return Refuse("unknown boundary");
   if (restore.back_us() == 0) return absl::OkStatus();
   if (!plan->with_history.contains(restore.snapshot()))
     return Refuse("restore of snapshot ", restore.snapshot(), " to an earlier moment; the snapshot keeps no history");
@@ -42,6 +44,7 @@ std::string RestoreText(const SnapshotOperation::Restore& restore) {
   if (restore.back_us() != 0) {
     absl::StrAppendFormat(&text, ", as it was %.3f s before it was asked for",
                           static_cast<double>(restore.back_us()) / 1e6);
+    text += BoundaryText(restore.boundary());
   }
   if (restore.truncated_permille() != 0) {
     absl::StrAppendFormat(&text, ", after a try with the first %.1f %% of it", restore.truncated_permille() / 10.0);
@@ -89,7 +92,9 @@ class Snapshot final : public StepKind {
 
   // A restore goes back no further than to its snapshot, or a snapshot keeps no history.
   bool Simplify(Step* step) const override {
-    if (step->snapshot().restore().back_us() != 0) {
+    if (step->snapshot().restore().boundary() != NO_BOUNDARY) {
+      step->mutable_snapshot()->mutable_restore()->clear_boundary();
+    } else if (step->snapshot().restore().back_us() != 0) {
       step->mutable_snapshot()->mutable_restore()->clear_back_us();
     } else if (step->snapshot().create().keeps_history()) {
       step->mutable_snapshot()->mutable_create()->clear_keeps_history();

@@ -21,6 +21,7 @@ absl::Status CheckExport(const TableOperation::Export& exported, PlanSoFar* plan
 
 absl::Status CheckImport(const TableOperation::Import& import, PlanSoFar* plan) {
   if (absl::Status status = plan->Note(PlanSoFar::Deed::kPlaceFiles); !status.ok()) return status;
+  if (absl::Status status = plan->CheckDelay("slow_copy_us", import.slow_copy_us()); !status.ok()) return status;
   const auto exported = plan->exports.find(import.number());
   if (exported == plan->exports.end()) {
     return Refuse("import of export ", import.number(), ", which no earlier step makes");
@@ -85,7 +86,14 @@ class Table final : public StepKind {
     if (operation.has_damage()) return DamageText(operation.damage());
     return absl::StrCat(client, "import export ", operation.import_snapshot().number(), " as snapshot ",
                         operation.import_snapshot().snapshot(), " of table ",
-                        absl::StrJoin(operation.import_snapshot().tables(), ", "));
+                        absl::StrJoin(operation.import_snapshot().tables(), ", "),
+                        operation.import_snapshot().slow_copy_us() == 0 ? "" : ", with a slow copy to one replica");
+  }
+
+  bool Simplify(Step* step) const override {
+    if (step->table().import_snapshot().slow_copy_us() == 0) return false;
+    step->mutable_table()->mutable_import_snapshot()->clear_slow_copy_us();
+    return true;
   }
 
   std::string Group(const Step& step) const override {

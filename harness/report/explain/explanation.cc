@@ -61,6 +61,8 @@ std::string ShareLine(const Shares& shares) {
 }
 
 std::string DecisionText(const Explanation& explanation) {
+  if (!HasDecision(explanation))
+    return "When it was decided is not known: only the audit after the whole run shows it.\n";
   const Decision& decision = explanation.decision;
   std::string text = absl::StrFormat("When it was decided: between events %d and %d of %d.\n", decision.first_event,
                                      decision.last_event, explanation.report.events());
@@ -143,6 +145,11 @@ absl::StatusOr<Explanation> Explain(const campaign::Trial& trial, const ExplainO
   if (!shares.ok()) return shares.status();
   explanation.shares = *std::move(shares);
   return explanation;
+}
+
+bool HasDecision(const Explanation& explanation) {
+  const std::string& checker = explanation.report.result().violations(0).checker();
+  return checker != "api" && checker != "progress";
 }
 
 std::vector<const TimelineEvent*> EventsOfDecision(const Explanation& explanation) {

@@ -44,6 +44,8 @@ absl::StatusOr<std::vector<StepEffect>> EffectsOfSteps(const campaign::Trial& tr
 // REQUIRES: the system has Moments. The errors are those of RecordFailure and campaign::RunAll.
 absl::StatusOr<Explanation> Explain(const campaign::Trial& trial, const ExplainOptions& options);
 
+// Some violations show only when the whole run is over, so that no continuation from an earlier event can tell.
+bool HasDecision(const Explanation& explanation);
 // Returns what happened in the interval of the decision, as far as the timeline has it.
 std::vector<const run::TimelineEvent*> EventsOfDecision(const Explanation& explanation);
 

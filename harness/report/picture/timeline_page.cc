@@ -164,7 +164,7 @@ std::string TimelinePage(const Explanation& explanation) {
   }
   html.Raw("</ul></section>");
   AddSteps(explanation, &html);
-  AddDecision(explanation, &html);
+  if (HasDecision(explanation)) AddDecision(explanation, &html);
   html.Raw("</main><details class=\"aside\"><summary>Licence of D3, which draws the timeline</summary><pre>");
   html.WholeText(kD3Licence).Raw("</pre></details>");
   // As text, and not as a script: then the page's policy need not allow it, and no value can end the element.

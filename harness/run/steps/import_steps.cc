@@ -5,8 +5,21 @@
 #include "absl/strings/str_cat.h"
 #include "harness/plan/placement.h"
 #include "harness/run/steps/catalogue_request.h"
+#include "sut/base/prng.h"
 
 namespace holdfast::run {
+namespace {
+
+// Returns what a copy has brought so far: the first files, and half of the next one.
+DirectoryFiles PartlyCopied(DirectoryFiles files, uint64_t draw) {
+  if (files.empty()) return files;
+  const auto current = std::next(files.begin(), static_cast<ptrdiff_t>(draw % files.size()));
+  current->second.resize(current->second.size() / 2);
+  files.erase(std::next(current), files.end());
+  return files;
+}
+
+}  // namespace
 
 bool ImportSteps::NamesAwaitedImport(const plan::Step& step) const {
   if (!step.snapshot().has_restore() && !step.snapshot().has_delete_()) return false;
@@ -116,20 +129,38 @@ void ImportSteps::Import(const plan::Step& step, uint32_t number) {
   }
   // The objects of one tablet have one directory, which is placed once.
   std::erase_if(imported.sources, [this](const auto& part) { return ObjectsWith(part.first).first != part.first; });
+  for (const auto& [object, source] : imported.sources) imported.nodes[object] = backups->NodesOf(object);
   const uint64_t open = Track(run_, {text, number, import.session});
   backups->ImportSnapshot(
-      import, [this, position, open, text, snapshot = wanted.snapshot()](const CatalogueResult& result) {
+      import, [this, position, open, text, wanted, salt = step.salt()](const CatalogueResult& result) {
         run_->recorder.CompleteCatalogue(position, result);
         const std::string outcome = OutcomeText(result.outcome, result.message);
         EndInTimeline(run_, run_->open.at(open), outcome, absl::StrCat("  ", text, " ended: ", outcome));
         run_->open.erase(open);
-        if (result.outcome != history::Outcome::kOk) return;
-        Counters* counters = run_->result.mutable_counters();
-        counters->set_imports(counters->imports() + 1);
-        // Directories that are placed after the delete would stay for ever, and that would be the operator's fault.
-        if (run_->recorder.IsDeleteAsked(snapshot)) return;
-        Place(snapshot, *backups_.Find(imports_.at(snapshot).number));
+        if (result.outcome == history::Outcome::kOk) OnImported(wanted, salt);
       });
+}
+
+void ImportSteps::OnImported(const plan::TableOperation::Import& wanted, uint64_t salt) {
+  Counters* counters = run_->result.mutable_counters();
+  counters->set_imports(counters->imports() + 1);
+  ImportedSnapshot& imported = imports_.at(wanted.snapshot());
+  std::vector<std::pair<uint32_t, uint32_t>> places;
+  for (auto& [object, nodes] : imported.nodes) {
+    nodes = run_->cluster->backups()->NodesOf(object);
+    for (const uint32_t node : nodes) places.emplace_back(object, node);
+  }
+  const auto place = [this, &imported, snapshot = wanted.snapshot()] {
+    // Directories that are placed after the delete would stay for ever, and that would be the operator's fault.
+    if (!run_->recorder.IsDeleteAsked(snapshot)) Place(snapshot, *backups_.Find(imported.number));
+  };
+  if (wanted.slow_copy_us() == 0) return place();
+  imported.slow = places[salt % places.size()];
+  place();
+  run_->cluster->At(run_->cluster->NowUs() + static_cast<int64_t>(wanted.slow_copy_us()), [this, &imported, place] {
+    imported.slow.reset();
+    if (!run_->is_healing && !imported.was_restored) place();
+  });
 }
 
 void ImportSteps::Place(uint32_t snapshot, const Backups::Export& from) {
@@ -138,16 +169,20 @@ void ImportSteps::Place(uint32_t snapshot, const Backups::Export& from) {
     for (size_t i = 0; i < from.parts.size(); ++i) {
       if (from.parts[i].object != source) continue;
       const BackupStore::Part& sound = backups_.Sound(imported.number).parts[i];
-      for (const uint32_t node : plan::NodesOfObject(run_->plan, object)) {
-        const bool is_sound = from.parts[i].files == sound.files;
-        if (imported.sound.contains({object, node}) || (from.parts[i].files.empty() && !is_sound)) continue;
-        const absl::Status placed = run_->cluster->backups()->PlaceSnapshot(
-            {.node = node, .object = object, .snapshot = snapshot}, from.parts[i].files);
+      for (const uint32_t node : imported.nodes.at(object)) {
+        const DirectoryFiles files = imported.slow == std::pair(object, node)
+                                         ? PartlyCopied(from.parts[i].files, sut::Mix({run_->plan.seed(), snapshot}))
+                                         : from.parts[i].files;
+        const bool is_sound = files == sound.files;
+        if (imported.sound.contains({object, node}) || (files.empty() && !is_sound)) continue;
+        const absl::Status placed =
+            run_->cluster->backups()->PlaceSnapshot({.node = node, .object = object, .snapshot = snapshot}, files);
         if (absl::IsUnimplemented(placed)) run_->notes.Take(placed);
         if (is_sound && placed.ok()) imported.sound.insert({object, node});
         if (placed.ok()) continue;
         if (is_sound && !absl::IsFailedPrecondition(placed)) imported.perhaps.insert({object, node});
-        run_->placings_cut_short.insert({object, node});
+        for (uint32_t held = object; ObjectsWith(object).contains(held); ++held)
+          run_->placings_cut_short.insert({held, node});
         run_->timeline.Add(run_->cluster->NowUs(), absl::StrCat("  not placed: ", placed.ToString()));
       }
     }
@@ -159,7 +194,8 @@ void ImportSteps::Place(uint32_t snapshot, const Backups::Export& from) {
 }
 
 void ImportSteps::PlaceSound(uint32_t snapshot) {
-  const ImportedSnapshot& imported = imports_.at(snapshot);
+  ImportedSnapshot& imported = imports_.at(snapshot);
+  imported.slow.reset();
   if (imported.was_restored || !backups_.FileIsSound(imported.number)) return;
   Place(snapshot, backups_.Sound(imported.number));
 }
@@ -168,7 +204,7 @@ void ImportSteps::PlaceSound(uint32_t snapshot) {
 
 bool ImportSteps::IsPlaced(const ImportedSnapshot& imported, bool perhaps) const {
   return std::ranges::all_of(imported.sources, [&](const auto& part) {
-    return std::ranges::all_of(plan::NodesOfObject(run_->plan, part.first), [&](uint32_t node) {
+    return std::ranges::all_of(imported.nodes.at(part.first), [&](uint32_t node) {
       const std::pair<uint32_t, uint32_t> place(part.first, node);
       return imported.sound.contains(place) || (perhaps && imported.perhaps.contains(place));
     });

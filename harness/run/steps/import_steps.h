@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -48,9 +49,11 @@ class ImportSteps {
 
  private:
   struct ImportedSnapshot {
-    uint32_t number = 0;                            // of the export
-    std::map<uint32_t, uint32_t> sources;           // by tablet: the one that its part comes from
-    std::set<std::pair<uint32_t, uint32_t>> sound;  // (tablet, node) where the right directory was placed, whole
+    uint32_t number = 0;                                // of the export
+    std::map<uint32_t, uint32_t> sources;               // by tablet: the one that its part comes from
+    std::map<uint32_t, std::vector<uint32_t>> nodes;    // by tablet. Groups do not change until the import is restored.
+    std::optional<std::pair<uint32_t, uint32_t>> slow;  // (tablet, node) to which the copy is still under way
+    std::set<std::pair<uint32_t, uint32_t>> sound;      // (tablet, node) where the right directory was placed, whole
     // The same, but a death of the node cut the placing short: it may be there or not.
     std::set<std::pair<uint32_t, uint32_t>> perhaps;
     bool was_restored = false;      // a restore was accepted, so the tablets have adopted it
@@ -63,6 +66,7 @@ class ImportSteps {
   // Returns whether the tables can hold what the export contains, by the shape of the plan.
   bool Fits(const plan::TableOperation::Import& wanted) const;
   ObjectRange ObjectsWith(uint32_t object) const;
+  void OnImported(const plan::TableOperation::Import& wanted, uint64_t salt);
   void Place(uint32_t snapshot, const Backups::Export& from);
   // Returns whether each directory of the import is placed. `perhaps` counts those that may be there or not.
   bool IsPlaced(const ImportedSnapshot& imported, bool perhaps) const;

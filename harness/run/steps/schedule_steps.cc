@@ -7,6 +7,7 @@
 #include "harness/check/catalogue/schedule_judge.h"
 #include "harness/cluster/replicas.h"
 #include "harness/plan/step_text.h"
+#include "harness/run/steps/boundaries.h"
 #include "harness/run/steps/catalogue_request.h"
 
 namespace holdfast::run {
@@ -48,6 +49,9 @@ void ScheduleSteps::Execute(const plan::Step& step, uint32_t number) {
     call.restoration = operation.restore().restoration();
     call.moment_us = MomentOf(operation.restore());
     if (!call.moment_us) return run_->notes.Idle(number, "there was nothing to undo");
+    if (operation.restore().has_back_us()) {
+      call.moment_us = MomentAtBoundary(run_->cluster, *call.moment_us, operation.restore().boundary(), step.salt());
+    }
   }
   if (!std::exchange(has_begun_, true)) KeepListing();
   AskCatalogue(run_, call, number, plan::StepText(step, run_->words), nullptr);

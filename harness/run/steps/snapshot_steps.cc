@@ -5,6 +5,7 @@
 
 #include "harness/cluster/replicas.h"
 #include "harness/plan/step_text.h"
+#include "harness/run/steps/boundaries.h"
 #include "harness/run/steps/catalogue_request.h"
 
 namespace holdfast::run {
@@ -73,7 +74,8 @@ void SnapshotSteps::Ask(const Request& request) {
 void SnapshotSteps::SetMoment(const plan::SnapshotOperation::Restore& restore, CatalogueCall* call) const {
   const auto asked_us = asked_us_.find(restore.snapshot());
   if (restore.back_us() == 0 || asked_us == asked_us_.end()) return;
-  call->moment_us = asked_us->second - static_cast<int64_t>(restore.back_us());
+  const int64_t wanted_us = asked_us->second - static_cast<int64_t>(restore.back_us());
+  call->moment_us = MomentAtBoundary(run_->cluster, wanted_us, restore.boundary(), call->identity);
 }
 
 bool SnapshotSteps::List(int64_t deadline_us) {
