@@ -15,7 +15,7 @@ add_executable(holdfast main.cc)
 target_link_libraries(holdfast PRIVATE holdfast_cli)
 holdfast_put_rocksdb_inside(holdfast)
 holdfast_lay_out(holdfast)
-# The simulator defines two functions of RocksDB anew (harness/sim/sim_env.cc). The first definition counts.
+# The simulator defines a few functions of RocksDB anew (harness/sim/sim_env.cc). The first definition counts.
 target_link_options(holdfast PRIVATE -Wl,--allow-multiple-definition)
 # Programs that the command starts are looked for beside it: the server of runs in processes, the guard and the drivers.
 set_target_properties(holdfast-sut-server holdfast-guard holdfast-command holdfast-disk holdfast-driver-etcd holdfast-driver-nats

@@ -7,7 +7,10 @@
 #include <string_view>
 #include <utility>
 
+#include "rocksdb/listener.h"
+#include "rocksdb/options.h"
 #include "sut/base/check.h"
+#include "sut/base/crc32c.h"
 #include "sut/base/prng.h"
 
 // The simulated machines have one core. RocksDB sizes memory arenas by the number of cores, so the real number would
@@ -139,5 +142,40 @@ std::string DBImpl::GenerateDbSessionId(Env* env) {
   for (; name.size() < kUpperDigits + 12; lower /= kDigits.size()) name += kDigits[lower % kDigits.size()];
   return name;
 }
+
+}  // namespace rocksdb
+
+// These stand in front of the library's own to save time, and change no byte on a disk. A version of RocksDB with other
+// signatures keeps its own. The first two format text for a log of messages that nobody keeps. Debian's build computes
+// the third without the processor's instruction.
+namespace rocksdb {
+
+class EventLogger;
+struct FileDescriptor;
+
+class EventHelpers {
+ public:
+  static void LogAndNotifyTableFileCreationFinished(EventLogger*,
+                                                    const std::vector<std::shared_ptr<EventListener>>& listeners,
+                                                    const std::string&, const std::string&, const std::string&, int,
+                                                    const FileDescriptor&, uint64_t, const TableProperties&,
+                                                    TableFileCreationReason, const Status&, const std::string&,
+                                                    const std::string&);
+};
+
+void EventHelpers::LogAndNotifyTableFileCreationFinished(EventLogger*,
+                                                         const std::vector<std::shared_ptr<EventListener>>& listeners,
+                                                         const std::string&, const std::string&, const std::string&,
+                                                         int, const FileDescriptor&, uint64_t, const TableProperties&,
+                                                         TableFileCreationReason, const Status&, const std::string&,
+                                                         const std::string&) {
+  SUT_CHECK(listeners.empty(), "the simulator tells no listener of new table files");
+}
+
+void ColumnFamilyOptions::Dump(Logger*) const {}
+
+namespace crc32c {
+uint32_t Extend(uint32_t crc, const char* bytes, size_t size) { return sut::ExtendCrc32c(crc, {bytes, size}); }
+}  // namespace crc32c
 
 }  // namespace rocksdb
