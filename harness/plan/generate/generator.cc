@@ -170,8 +170,9 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   if (draft.SideDraw(0x72656c61) % 1000 < profile.relay_permille) AddRelays(&draft);
   if (draft.shape().tablets_at_start() != 0) AddSplits(&draft);
   if (waits_for_probes && draft.Chance(profile.unlucky_permille)) AddUnluckyPlaces(&draft);
-  const bool may_have_lots = system.deterministic && waits_for_probes && draft.faults().CanStrike("disk");
-  if (may_have_lots && draft.Chance(profile.unlucky_permille / 2)) AddUnluckyLots(&draft);
+  const bool has_unlucky_disks = system.deterministic && waits_for_probes && draft.faults().CanStrike("disk");
+  if (has_unlucky_disks && draft.Chance(profile.unlucky_permille / 2)) AddUnluckyLots(&draft);
+  if (has_unlucky_disks && draft.Chance(profile.unlucky_permille * 2 / 3)) AddUnluckyReads(&draft);
   const bool is_calm = has_schedules && draft.shape().tablets_at_start() == 0 && draft.SideDraw(0x63616c6d) % 10 == 0;
   generated.plan = draft.Finish();
   if (is_calm) RemoveDisturbances(&generated.plan);

@@ -1,5 +1,6 @@
 #include "harness/plan/generate/unlucky_draft.h"
 
+#include <algorithm>
 #include <array>
 #include <set>
 #include <string>
@@ -83,6 +84,30 @@ void AddUnluckyLots(Draft* draft) {
     disk->set_path_class(kSparingTheLog[draft->random()->NextBelow(kSparingTheLog.size())]);
     disk->set_lots(lots / 4);
     disk->set_nth(1 + disk->nth() % disk->lots());
+  }
+}
+
+void AddUnluckyReads(Draft* draft) {
+  const auto opened = std::ranges::find(draft->system().probes, ProbeInfo::Event::kStoreOpened, &ProbeInfo::event);
+  if (opened == draft->system().probes.end()) return;
+  // Each kind of step gets the same chance, however many of it the plan has.
+  const std::array<bool (*)(const Step&), 4> kinds = {
+      [](const Step& step) { return step.snapshot().has_restore() || step.schedule().has_restore(); },
+      [](const Step& step) { return step.has_split(); }, [](const Step& step) { return step.fault().has_crash(); },
+      [](const Step& step) { return step.has_membership() || step.fault().has_partition(); }};
+  for (const auto opens_stores : kinds) {
+    const std::vector<uint64_t> times_us = draft->TimesOf(opens_stores);
+    if (times_us.empty() || draft->Chance(500)) continue;
+    fault::Disk* const disk = draft->AddFault(times_us[draft->random()->NextBelow(times_us.size())])->mutable_disk();
+    disk->set_operation(fault::Disk::READ);
+    disk->set_nth(static_cast<uint32_t>(draft->Between(1, 1U << draft->Between(0, 4))));
+    disk->set_heal_after_us(1);
+    When* const when = draft->last()->mutable_when();
+    when->set_probe(opened->name);
+    when->set_at_once(true);
+    when->set_nth(static_cast<uint32_t>(draft->Between(1, 2)));
+    when->set_times(static_cast<uint32_t>(draft->Between(2, 8)));
+    when->set_changes_later(static_cast<uint32_t>(draft->Between(0, 2)));
   }
 }
 

@@ -15,6 +15,9 @@ namespace holdfast::plan {
 void AddUnluckyPlaces(Draft* draft);
 // From a random moment on, disks fail once at each place of a lot; see disk.proto. REQUIRES: the system is simulated.
 void AddUnluckyLots(Draft* draft);
+// One of the first reads of a few newly opened stores fails. Opening a store takes so many operations that errors which
+// count from the beginning of a phase seldom get past it. REQUIRES: the system is simulated.
+void AddUnluckyReads(Draft* draft);
 
 }  // namespace holdfast::plan
 
