@@ -14,6 +14,14 @@ namespace {
 using proto::CutTablet;
 using Op = proto::TabletSnapshotOp;
 
+proto::Request CutRequest(uint64_t number) {
+  proto::Request cut;
+  cut.mutable_cut_tablet()->set_step(CutTablet::CUT);
+  cut.mutable_cut_tablet()->set_snapshot(TestId(number));
+  cut.mutable_cut_tablet()->set_cut(1);
+  return cut;
+}
+
 class HistoryTest : public testing::Test {
  protected:
   static NodeOptions Options() {
@@ -34,11 +42,7 @@ class HistoryTest : public testing::Test {
   }
   // Returns the moments that the snapshot can be restored to. `needed`: what is older is not needed any more.
   proto::TimeSpan Snapshot(uint64_t number, uint64_t needed) {
-    proto::Request cut;
-    cut.mutable_cut_tablet()->set_step(CutTablet::CUT);
-    cut.mutable_cut_tablet()->set_snapshot(TestId(number));
-    cut.mutable_cut_tablet()->set_cut(1);
-    EXPECT_EQ(group_.Call(cut).code(), proto::OK);
+    EXPECT_EQ(group_.Call(CutRequest(number)).code(), proto::OK);
     proto::Request create = SnapshotRequest(Op::CREATE, number);
     create.mutable_snapshot()->set_cut(1);
     create.mutable_snapshot()->set_history_from(needed);
@@ -81,6 +85,31 @@ TEST_F(HistoryTest, ASnapshotGoesBackToEveryMomentSinceTheOneBefore) {
   EXPECT_EQ(Restore(10, moments[0]), proto::OUTSIDE_HISTORY);
   EXPECT_EQ(Restore(11, Moment()), proto::OUTSIDE_HISTORY);
   EXPECT_EQ(Get(group_, "a"), "2");
+}
+
+// A restore to the moment of the read would contain the write.
+TEST_F(HistoryTest, ANewLeaderThatHasYetToApplyACutLetsNoReadOvertakeAWrite) {
+  group_.Settle();
+  const int old_leader = group_.leader();
+  group_.set_loss([=](const proto::Envelope& sent) { return static_cast<int>(sent.from_node()) != old_leader; });
+  group_.Send(old_leader, CutRequest(10));
+  group_.RunFor(10'000);
+  group_.Kill(old_leader);
+  group_.set_loss(nullptr);
+  for (int step = 0; step < 1'000'000 && group_.leader() == 0; ++step) group_.RunFor(10);
+  const int leader = group_.leader();
+  ASSERT_NE(leader, 0);
+  ASSERT_FALSE(group_.replica(leader).markers().oldest_cut());
+
+  // The first entry of the term has left, and no later one arrives.
+  group_.set_loss([](const proto::Envelope& sent) { return !sent.raft().message().entries().empty(); });
+  group_.Send(leader, PutRequest(1, 1, "a", "written"));
+  const auto read = group_.Send(leader, GetRequest("a"));
+  group_.RunFor(100'000);
+  ASSERT_TRUE(group_.replica(leader).markers().oldest_cut());
+  group_.set_loss(nullptr);
+  ASSERT_TRUE(group_.RunUntil([&] { return read->has_value(); }));
+  EXPECT_EQ((*read)->get().value(), "written");
 }
 
 TEST_F(HistoryTest, WhatIsOlderThanARestoreOrNotNeededIsOutOfReach) {
