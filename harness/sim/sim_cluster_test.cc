@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -222,6 +223,24 @@ TEST(SimClusterTest, InspectionsSeeTheSameRowsRunningAndDown) {
     EXPECT_EQ(replica.rows, (check::Rows{{RunningCluster::KeyOf("k"), "v1"}}));
   }
   EXPECT_EQ(seen, 1);
+}
+
+TEST(SimClusterTest, TheAuditRejectsASnapshotOfPlacedFilesThatItsNodeHasNotSynced) {
+  for (const bool is_placed : {false, true}) {
+    RunningCluster running(MakePlan());
+    SimCluster& cluster = *running.cluster;
+    sut::proto::Request create;
+    create.mutable_catalogue()->mutable_create_snapshot()->set_id(sut::Bytes(cluster.ids().Snapshot(7)));
+    create.mutable_catalogue()->mutable_create_snapshot()->add_tables(sut::Bytes(cluster.ids().Table(0)));
+    ASSERT_EQ(running.Call(check::kMasterObject, create).outcome, sut::Outcome::kOk);
+    running.Run(2 * kSecondUs);
+    const auto copy = cluster.CopySnapshot({.snapshot = 7});
+    ASSERT_TRUE(copy.ok()) << copy.status();
+    ASSERT_TRUE(!is_placed || cluster.PlaceSnapshot({.snapshot = 7}, copy->files).ok());
+    const auto violation = cluster.Audit(cluster.NowUs()).violation;
+    ASSERT_EQ(violation.has_value(), is_placed);
+    EXPECT_TRUE(!violation || absl::StrContains(violation->summary, "placed file"));
+  }
 }
 
 TEST(SimClusterTest, SnapshotsAndRestoresWork) {

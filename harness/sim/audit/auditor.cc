@@ -146,17 +146,21 @@ void Auditor::Examine(int64_t healed_us, sut::Session* session) {
   const sut::NodeOptions options = *NodeOptionsOf(plan_);
   JudgeFailures(IsUndisturbed(plan_) ? 0 : healed_us, options);
   AwaitDebts();
+  const bool is_tour_due = sut::Mix({plan_.seed(), 0x746f7572}) % kPlansPerTour == 0;
   // Faults may explain a failed snapshot, but only if the next one succeeds.
-  const bool is_tour_due = !failures_.empty() || sut::Mix({plan_.seed(), 0x746f7572}) % kPlansPerTour == 0;
-  if (result_.violation || !is_tour_due) return;
+  if (result_.violation || (!is_tour_due && failures_.empty())) return;
   if (!IsTourPossible(options)) {
     if (!failures_.empty())
       result_.unjudged = "a snapshot has failed, and it was not tested whether a later one succeeds";
     return;
   }
   TourClient client(cluster_, session);
-  TakeTour(
-      plan_.seed(), plan_.shape().nodes(), [this] { CutPowerSoon(); }, &client);
+  if (is_tour_due) {
+    TakeTour(
+        plan_.seed(), plan_.shape().nodes(), [this] { CutPowerSoon(); }, &client);
+  } else {
+    TakeShortTour(&client);
+  }
   Note(client.violation());
   AwaitDebts();
   for (const auto& node : nodes_) {

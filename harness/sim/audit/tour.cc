@@ -47,6 +47,13 @@ class Tour {
     DropAll();
   }
 
+  void SnapshotOldTables() {
+    const sut::proto::Reply::TableList list = Tables();
+    std::string tables;
+    for (const TableInfo& table : list.tables()) absl::StrAppend(&tables, " tables: ", TourBytes(table.id()));
+    if (!tables.empty()) CreateSnapshot("old", tables);
+  }
+
  private:
   using Rows = std::map<std::string, std::string>;
 
@@ -123,13 +130,6 @@ class Tour {
 
   // --- The stations, in their order.
 
-  void SnapshotOldTables() {
-    const sut::proto::Reply::TableList list = Tables();
-    std::string tables;
-    for (const TableInfo& table : list.tables()) absl::StrAppend(&tables, " tables: ", TourBytes(table.id()));
-    if (!tables.empty()) CreateSnapshot("old", tables);
-  }
-
   void CreateTable(const std::function<void()>& before_create) {
     const std::string keyspace = "create_keyspace { keyspace { id: @space name: 'tour' } }";
     ChangeTwice(keyspace);
@@ -177,6 +177,7 @@ class Tour {
       from = std::max(from, part.span().from());
       to = std::min(to, part.span().to());
     }
+    client_.Require(from <= second.cut_begun() && second.cut_begun() <= to, "a cut begins within its span");
     for (const uint64_t outside : {from - 1, to + 1}) {
       client_.Change(absl::Substitute("restore_snapshot { restoration: @other snapshot: @second time: $0 }", outside),
                      OUTSIDE_HISTORY);
@@ -278,5 +279,7 @@ class Tour {
 void TakeTour(uint64_t seed, uint32_t nodes, const std::function<void()>& before_create, TourClient* client) {
   Tour(seed, nodes, client).Take(before_create);
 }
+
+void TakeShortTour(TourClient* client) { Tour(/*seed=*/0, /*nodes=*/1, client).SnapshotOldTables(); }
 
 }  // namespace holdfast::sim

@@ -18,6 +18,8 @@ namespace holdfast::sim {
 // crash for a moment while the table is made, which changes no answer. REQUIRES: no other fault strikes, no tablet
 // splits by size, and snapshots have the time that they need.
 void TakeTour(uint64_t seed, uint32_t nodes, const std::function<void()>& before_create, TourClient* client);
+// Only snapshots the plan's tables. It requires the same.
+void TakeShortTour(TourClient* client);
 
 }  // namespace holdfast::sim
 
