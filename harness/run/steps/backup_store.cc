@@ -39,6 +39,7 @@ const BackupStore::Part* BackupStore::OlderPart(uint32_t number, uint32_t object
   const Part* older = nullptr;
   for (const auto& [other, stored] : exports_) {
     if (other >= number) break;
+    if (stored.snapshot == exports_.at(number).snapshot) continue;
     for (const Part& part : stored.sound.parts) {
       if (part.object == object) older = &part;
     }

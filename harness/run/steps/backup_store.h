@@ -23,7 +23,9 @@ class BackupStore {
   using Part = Backups::Part;
   using Export = Backups::Export;
 
-  void Put(uint32_t number, const Export& exported) { exports_[number] = {exported, exported}; }
+  void Put(uint32_t number, const Export& exported, uint32_t snapshot) {
+    exports_[number] = {exported, exported, snapshot};
+  }
   // Returns the export as it is now, damaged or not, or null if there is none of that number.
   const Export* Find(uint32_t number) const;
   // Returns the export as it was made. REQUIRES: Find returns it.
@@ -37,8 +39,10 @@ class BackupStore {
   struct Stored {
     Export sound;
     Export now;
+    uint32_t snapshot = 0;
   };
-  // The latest export before this one with a part of that tablet; null if there is none.
+  // The latest export before this one with a part of that tablet; null if there is none. Exports of the same snapshot
+  // do not count: their bytes may be another replica's, but they are just as good.
   const Part* OlderPart(uint32_t number, uint32_t object) const;
 
   std::map<uint32_t, Stored> exports_;

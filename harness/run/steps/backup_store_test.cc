@@ -24,8 +24,8 @@ BackupStore::Export ExportOf(const std::string& content) {
 class BackupStoreTest : public ::testing::Test {
  protected:
   BackupStoreTest() {
-    store_.Put(1, ExportOf("old"));
-    store_.Put(2, ExportOf("new"));
+    store_.Put(1, ExportOf("old"), /*snapshot=*/1);
+    store_.Put(2, ExportOf("new"), /*snapshot=*/2);
   }
   void Damage(Damaging::Kind kind, uint32_t number = 2, uint32_t tablet = 1) {
     Damaging damage;
@@ -46,7 +46,7 @@ TEST_F(BackupStoreTest, DamageToTheFileLeavesTheDirectoriesAndTheOtherExportAsTh
     EXPECT_FALSE(store_.FileIsSound(2));
     EXPECT_TRUE(store_.FileIsSound(1));
     for (size_t part = 0; part < 3; ++part) EXPECT_EQ(Now(part), Sound(part));
-    store_.Put(2, ExportOf("new"));
+    store_.Put(2, ExportOf("new"), /*snapshot=*/2);
   }
 }
 
@@ -58,7 +58,7 @@ TEST_F(BackupStoreTest, DamageToADirectoryLeavesTheOthersAndTheFileAsTheyAre) {
     EXPECT_EQ(Now(0), Sound(0)) << kind;
     EXPECT_NE(Now(1), Sound(1)) << kind;
     EXPECT_EQ(Now(2), Sound(2)) << kind;
-    store_.Put(2, ExportOf("new"));
+    store_.Put(2, ExportOf("new"), /*snapshot=*/2);
   }
 }
 
@@ -68,6 +68,12 @@ TEST_F(BackupStoreTest, SwappedAndStaleDirectoriesAreWholeOnesOfOthers) {
   EXPECT_EQ(Now(0), Sound(2));
   Damage(Damaging::DIRECTORY_STALE);
   EXPECT_EQ(Now(1), store_.Sound(1).parts[1].files);
+}
+
+TEST_F(BackupStoreTest, AnotherCopyOfTheSameSnapshotIsNotStale) {
+  store_.Put(2, ExportOf("new"), /*snapshot=*/1);
+  Damage(Damaging::DIRECTORY_STALE);
+  EXPECT_EQ(Now(1), Sound(1));
 }
 
 TEST_F(BackupStoreTest, WhatThereIsNotCantBeDamaged) {

@@ -66,7 +66,7 @@ void ImportSteps::CopyOut(const plan::TableOperation::Export& wanted) {
     if (absl::IsUnimplemented(exported.status())) run_->notes.Take(exported.status());
     return run_->timeline.Add(run_->cluster->NowUs(), absl::StrCat("  no export: ", exported.status().ToString()));
   }
-  backups_.Put(wanted.number(), *exported);
+  backups_.Put(wanted.number(), *exported, wanted.snapshot());
   Counters* counters = run_->result.mutable_counters();
   counters->set_exports(counters->exports() + 1);
 }
