@@ -134,9 +134,23 @@ Step* RequestExport(Scene* scene) {
   return step;
 }
 
+// Unlike other damage, this needs the export of an older snapshot.
+Exported ExportWithStaleDirectory(Scene* scene) {
+  Draft* const draft = scene->draft();
+  const uint64_t begin_us = scene->at_us() - Scene::kLeadUs;
+  scene->Work(begin_us, Ms(800), 3, /*writes_only=*/true);
+  Exported exported;
+  for (const uint64_t at_us : {begin_us, begin_us + Ms(800)})
+    exported = draft->tables().Export(at_us + Ms(900), draft->snapshots().CreateOfAll(at_us));
+  draft->tables().Damage(scene->at_us() - 1, exported);
+  draft->last()->mutable_table()->mutable_damage()->set_kind(fault::BackupDamage::DIRECTORY_STALE);
+  return exported;
+}
+
 Step* RequestImport(Scene* scene) {
-  return ImportAndRestore(scene->Export(), scene->at_us(), scene->at_us() + scene->draft()->BetweenMs(500, 1500),
-                          scene->draft());
+  Draft* const draft = scene->draft();
+  const Exported exported = draft->Chance(80) ? ExportWithStaleDirectory(scene) : scene->Export();
+  return ImportAndRestore(exported, scene->at_us(), scene->at_us() + draft->BetweenMs(500, 1500), draft);
 }
 
 Step* RequestSplit(Scene* scene) { return AddSplit(scene->at_us(), scene->tablet(), scene->draft()); }
