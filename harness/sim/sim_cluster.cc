@@ -21,7 +21,6 @@ namespace {
 
 // Virtual time does not begin at 0, so that no sum of it looks like an unset value.
 constexpr int64_t kBeginningUs = 1'000'000;
-constexpr int64_t kBootUsMax = 120'000'000;
 constexpr int64_t kBootLeadersUsMax = 10'000'000;
 constexpr int64_t kMaintenanceDelayUs = 20;
 
@@ -114,7 +113,7 @@ absl::Status SimCluster::Start() {
     if (absl::Status status = Restart(node->id().value); !status.ok()) return status;
   }
   const TableMaker maker{&plan_, &ids_, &clients_.session(kAdminSession), [](int64_t time_us) { return time_us; }};
-  if (absl::Status status = MakeTables(maker, kBootUsMax, this); !status.ok()) return status;
+  if (absl::Status status = MakeTables(maker, RecoveryUsMax(), this); !status.ok()) return status;
   RunUntil(NowUs() + kBootLeadersUsMax, [this] { return groups_.AllHaveLeaders(); });
   crashes_.BeginPoints();
   edges_.Begin();
