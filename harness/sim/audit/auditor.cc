@@ -118,6 +118,7 @@ void Auditor::OnEvent(const SimNode& node) {
 
 void Auditor::OnCatalogue(const sut::CatalogueState& catalogue) {
   Note(FindUntrueClaim(catalogue, logs_));
+  Note(catalogue_watch_.Observe(catalogue));
   for (const auto& [id, table] : catalogue.tables) {
     for (const sut::proto::TabletInfo& tablet : table.tablets()) {
       std::vector<uint32_t>& nodes = nodes_of_tablet_[tablet.id()];
@@ -131,7 +132,8 @@ void Auditor::OnCatalogue(const sut::CatalogueState& catalogue) {
     if (snapshot.state() == sut::proto::SnapshotInfo::CREATING) creating_since_us_.try_emplace(id, cluster_->NowUs());
     if (snapshot.state() != sut::proto::SnapshotInfo::FAILING) continue;
     const auto since_us = creating_since_us_.extract(id);
-    if (since_us) failures_.push_back({std::max(since_us.mapped(), calm_since_us_), cluster_->NowUs()});
+    if (since_us)
+      failures_.push_back({std::max(since_us.mapped(), calm_since_us_), cluster_->NowUs(), snapshot.keeps_history()});
   }
 }
 
@@ -159,7 +161,7 @@ void Auditor::Examine(int64_t healed_us, sut::Session* session) {
     TakeTour(
         plan_.seed(), plan_.shape().nodes(), [this] { CutPowerSoon(); }, &client);
   } else {
-    TakeShortTour(&client);
+    TakeShortTour(std::ranges::any_of(failures_, &Failure::keeps_history), &client);
   }
   Note(client.violation());
   AwaitDebts();

@@ -1,7 +1,7 @@
 // Holds a simulated cluster to the promises of its own API; see Replicas::Audit.
 //
 // During the plan it only watches, and remembers the first broken promise:
-// - What the master says is true of the tablets (claims.h).
+// - What the master says is true of the tablets (claims.h), and keeps its own rules (catalogue_watch.h).
 // - A replica that has made a snapshot or taken over a store has synced its files, also those that were placed by hand.
 // - No snapshot times out in a cluster that has been healthy for long enough.
 // Afterwards the cluster must finish its own work (debts.h), and some plans end with a tour of the API (tour.h).
@@ -19,6 +19,7 @@
 
 #include "harness/cluster/cluster.h"
 #include "harness/cluster/replicas.h"
+#include "harness/sim/audit/catalogue_watch.h"
 #include "harness/sim/audit/tablet_logs.h"
 #include "harness/sim/sim_groups.h"
 #include "sut/client/session.h"
@@ -57,6 +58,7 @@ class Auditor {
   struct Failure {
     int64_t calm_since_us = 0;
     int64_t at_us = 0;
+    bool keeps_history = false;
   };
 
   void OnCatalogue(const sut::CatalogueState& catalogue);
@@ -71,6 +73,7 @@ class Auditor {
   const SimGroups::Nodes& nodes_;
   Cluster* const cluster_;
   TabletLogs logs_;
+  CatalogueWatch catalogue_watch_;
   std::map<std::pair<sut::NodeId, sut::TabletId>, sut::OpId> begun_;  // the last snapshot operation of each replica
   sut::Index catalogue_index_;                                        // of the newest catalogue
   bool is_catalogue_due_ = false;                                     // The running event has made a newer one.

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
 #include "harness/sim/audit/tour_refusals.h"
 #include "sut/base/prng.h"
@@ -35,23 +36,24 @@ class Tour {
   }
 
   void Take(const std::function<void()>& before_create) {
-    SnapshotOldTables();
+    SnapshotOldTables(/*keeps_history=*/random_.OneIn(2));
     CreateTable(before_create);
     WriteRows();
     SendMalformedToTablet(tablets_[0], KeyOf(0), KeyOf(1), &client_);
     GoBackInTime();
     Import();
     Schedule();
+    RepeatAll();
     ChangeGroup();
     Split();
     DropAll();
   }
 
-  void SnapshotOldTables() {
+  void SnapshotOldTables(bool keeps_history) {
     const sut::proto::Reply::TableList list = Tables();
     std::string tables;
     for (const TableInfo& table : list.tables()) absl::StrAppend(&tables, " tables: ", TourBytes(table.id()));
-    if (!tables.empty()) CreateSnapshot("old", tables);
+    if (!tables.empty()) CreateSnapshot("old", tables + (keeps_history ? " keeps_history: true" : ""));
   }
 
  private:
@@ -67,6 +69,7 @@ class Tour {
   void ChangeTwice(const std::string& command) {
     client_.Change(command);
     client_.Change(command);
+    repeatable_.push_back(command);
   }
 
   SnapshotInfo CreateSnapshot(const std::string& name, const std::string& of) {
@@ -203,6 +206,7 @@ class Tour {
 
   void Schedule() {
     ChangeTwice(kScheduleCommand);
+    repeatable_.pop_back();  // The master forgets a deleted schedule.
     client_.ChangeWrongly(kScheduleCommand, ALREADY_EXISTS, {{"@schedule", "@other"}, {"@table", "@other"}});
     std::string made;
     client_.Await("a schedule makes its first snapshot", [&] {
@@ -215,14 +219,26 @@ class Tour {
     });
     client_.Change("delete_snapshot { id: " + TourBytes(made) + " }", HAS_SCHEDULE);
     client_.Change("drop_table { table: @table }", HAS_SCHEDULE);
+    // Plans keep snapshots for seconds. These are the boundaries of integers, up to nine years.
+    const uint64_t retention_us = uint64_t{1} << (32 + random_.NextBelow(17));
+    client_.Change(absl::Substitute("edit_schedule { id: @schedule retention_us: $0 }", retention_us));
     const uint64_t time = WriteRows();
     const std::array<Rows, 2> rows = rows_;
     WriteRows();
     Restore("by-schedule", absl::StrCat("schedule: @schedule time: ", time), rows);
+    client_.Require(Named(Snapshots().snapshots(), made).state() == SnapshotInfo::COMPLETE,
+                    "a schedule keeps a snapshot for its retention");
     client_.Change("edit_schedule { id: @schedule retention_us: 1000000 }", BAD_REQUEST);
     client_.Change("delete_schedule { id: @schedule }");
     client_.Change("delete_schedule { id: @schedule }", NOT_FOUND);
     client_.Change("edit_schedule { id: @schedule }", NOT_FOUND);
+  }
+
+  // Some of the snapshots are deleted by now. The auditor would see them come back, or a restore run again.
+  void RepeatAll() {
+    WriteRows();
+    for (const std::string& command : repeatable_) client_.Change(command);
+    client_.Require(Scan(0) == rows_[0] && Scan(1) == rows_[1], "a repeated request changes no row");
   }
 
   void ChangeGroup() {
@@ -255,14 +271,25 @@ class Tour {
     client_.Change("split_tablet { tablet: @high }", ALREADY_EXISTS);
   }
 
+  // The new table is dropped while its replicas are being made.
+  void ReuseTableName() {
+    const std::string table = CreateTableCommand(tablets_[0].replicas[0], tablets_[1].replicas[0]);
+    client_.Change(absl::StrReplaceAll(table, {{"@table", "@namesake"}, {"@low", "@lower"}, {"@high", "@higher"}}));
+    client_.Change("drop_table { table: @namesake }");
+    client_.Await("a dropped table without a snapshot goes",
+                  [&] { return Named(Tables("dropped: true").tables(), "namesake").id().empty(); });
+  }
+
   void DropAll() {
     client_.Change("drop_keyspace { id: @space }", NOT_EMPTY);
     client_.Change("drop_table { table: @table }");
     client_.Require(Named(Tables().tables(), "table").id().empty(), "a dropped table is not listed");
     client_.Await("a dropped table is kept for its snapshot", [&] { return Table().state() == TableInfo::HIDDEN; });
     client_.Ask(tablets_[0], "scan {}", TABLET_GONE);
+    ReuseTableName();
     client_.Change("drop_keyspace { id: @space }");
     client_.Change("drop_keyspace { id: @space }", NOT_FOUND);
+    client_.Change("create_keyspace { keyspace { id: @new-space name: 'tour' } }");
     DeleteSnapshot("first");
     client_.Await("a dropped table goes with its last snapshot", [&] { return Table().id().empty(); });
   }
@@ -271,7 +298,8 @@ class Tour {
   const uint32_t nodes_;
   TourClient& client_;
   std::vector<sut::CallTarget> tablets_;
-  std::array<Rows, 2> rows_;  // that each tablet must have
+  std::vector<std::string> repeatable_;  // commands that were accepted
+  std::array<Rows, 2> rows_;             // that each tablet must have
 };
 
 }  // namespace
@@ -280,6 +308,8 @@ void TakeTour(uint64_t seed, uint32_t nodes, const std::function<void()>& before
   Tour(seed, nodes, client).Take(before_create);
 }
 
-void TakeShortTour(TourClient* client) { Tour(/*seed=*/0, /*nodes=*/1, client).SnapshotOldTables(); }
+void TakeShortTour(bool keeps_history, TourClient* client) {
+  Tour(/*seed=*/0, /*nodes=*/1, client).SnapshotOldTables(keeps_history);
+}
 
 }  // namespace holdfast::sim

@@ -19,7 +19,7 @@ namespace holdfast::sim {
 // splits by size, and snapshots have the time that they need.
 void TakeTour(uint64_t seed, uint32_t nodes, const std::function<void()>& before_create, TourClient* client);
 // Only snapshots the plan's tables. It requires the same.
-void TakeShortTour(TourClient* client);
+void TakeShortTour(bool keeps_history, TourClient* client);
 
 }  // namespace holdfast::sim
 
