@@ -125,6 +125,14 @@ struct RunningCluster {
   std::unique_ptr<SimCluster> cluster;
 };
 
+TEST(SimClusterTest, TheStartWaitsForElectionsOfMinutes) {
+  plan::Plan plan = MakePlan(9);
+  plan.mutable_options()->set_tick_us(kSecondUs);
+  plan.mutable_options()->set_election_ticks(100);
+  const RunningCluster running(plan);
+  EXPECT_GT(running.cluster->NowUs(), 132 * kSecondUs);
+}
+
 TEST(SimClusterTest, BootsAndServesReadsAndWrites) {
   RunningCluster running(MakePlan());
   EXPECT_EQ(running.Get("k"), "absent");
