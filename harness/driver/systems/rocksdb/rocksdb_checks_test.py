@@ -75,6 +75,14 @@ class Checks(unittest.TestCase):
         self.assertIn("is restored without a command create", self.restore(moments, HALF))
         self.assertIn("is restored", self.restore(moments, FAMILY | HALF))
 
+    def test_a_lost_drop_is_named_however_many_rows_return_with_it(self) -> None:
+        self.begin()
+        full = FAMILY | {f"row: s1.f:s1.k{i}": "v" for i in range(5)}
+        prepared = {"prepared: s1.t": "exists"}
+        later = {"row: default:s1.a": "v", "row: default:s1.b": "v"}
+        moments = [("", full), ("prepare", full | prepared), ("drop s1.f", prepared), ("rollback", {}), ("write", later)]
+        self.assertIn("is restored without a command drop", self.restore({"s1.": moments}, full | later))
+
     def test_a_backup_without_a_wal_owes_no_order(self) -> None:
         self.begin(saves_wal=False)
         self.assertEqual(self.restore(self.back_up_a_new_family(), HALF), "")

@@ -42,6 +42,13 @@ def rows_of(content: Content, family: str) -> Content:
     return {key[len(start):]: value for key, value in content.items() if key.startswith(start)}
 
 
+def distance_of(state: Content, found: Content) -> int:
+    """Counts the differences. A column family that only one side has counts once, whatever its rows, since one command drops it."""
+    keys = [one.key for one in differences(state, found)]
+    rows_of_lone_families = tuple(f"row: {key.removeprefix('family: ')}:" for key in keys if key.startswith("family: "))
+    return sum(not key.startswith(rows_of_lone_families) for key in keys)
+
+
 def first_lacked(states: list[Content], near: int, found: Content) -> int:
     """Each difference from the state `near` is blamed on the command that it lacks, or else on the next one."""
     def lacks(i: int, key: str) -> bool:
@@ -55,7 +62,7 @@ def first_lacked(states: list[Content], near: int, found: Content) -> int:
 def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
     """Says how a restore differs from the states of its backup. The command that it names is a guess, to tell causes apart."""
     states = [state for _, state in moments]
-    distances = [len(differences(state, found)) for state in states]
+    distances = [distance_of(state, found) for state in states]
     guesses = [(first_lacked(states, i, found), i) for i, distance in enumerate(distances) if distance == min(distances)]
     # Writes are so frequent that one of them often fits by chance.
     lacked, near = min(guesses, key=lambda guess: guess[0] == len(states) or moments[guess[0]][0].startswith("write"))
