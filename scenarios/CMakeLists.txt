@@ -234,10 +234,11 @@ endforeach()
 set(reproduce ${CMAKE_CURRENT_SOURCE_DIR}/real/reproduce.py --holdfast=${holdfast} --check --programs=${systems}/rocksdb-11
   --programs=${systems}/litestream
   --programs=${systems}/mongodb --programs=${systems}/mysql --programs=${systems}/postgres-18 --programs=${systems}/redis-8 --programs=${systems}/valkey)
-foreach(labels etcd mariadb mongodb mysql nats "postgres;postgres-18" "redis;redis-8" "rocksdb;rocksdb-11" "sqlite;litestream" valkey)
+foreach(labels etcd mariadb mongodb mysql nats "postgres;postgres-18;backup-tools" "redis;redis-8" "rocksdb;rocksdb-11"
+    "sqlite;litestream" valkey)
   list(GET labels 0 system)
   holdfast_command_test(real_defects_${system} LABELS nightly ${labels} TIMEOUT 14400 COMMAND ${reproduce} --system=${system})
-  if(NOT system MATCHES "mariadb|mysql|redis|rocksdb")
+  if(NOT system STREQUAL mysql)
     holdfast_command_test(real_defects_by_plans_${system} LABELS nightly ${labels} TIMEOUT 14400
       COMMAND ${reproduce} --system=${system} --plans)
   endif()

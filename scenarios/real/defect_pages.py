@@ -75,8 +75,9 @@ class Defect(NamedTuple):
 
     def reproducers(self) -> str:
         plan = self.fields.get("plan")
+        flags = f" with `{' '.join(self.fields['plan_flags'])}`" if "plan_flags" in self.fields else ""
         return ", ".join([*([f"`{self.fields['script']}`"] if "script" in self.fields else []),
-                          *([f"[plan](../../{self.folder.relative_to(HERE.parent.parent)}/{plan})"] if plan else [])])
+                          *([f"[plan](../../{self.folder.relative_to(HERE.parent.parent)}/{plan}){flags}"] if plan else [])])
 
 
 def defects_of(lists: dict[Path, list[Fields]]) -> list[Defect]:

@@ -12,6 +12,7 @@ why. --check writes nothing. --table writes the tables from the files, and runs 
 of date. --plans runs each stored plan until Holdfast finds its defect, also where there is a script, and writes nothing.
 
 Each script also runs once with --control, and must then exit with 0. defect_pages.py explains the fields that the tables show.
+A plan runs on the driver's own backups, unless "plan_flags" has other flags for `holdfast run`, such as a recipe.
 The order within a file is a part of the ids of causes, so new defects go at its end.
 
 Holdfast names a defect in a finding of its "system" (or "also_in") if a clause of "matches" holds, and none of "unless" does.
@@ -67,10 +68,8 @@ def why_left_out(defect, programs):
 
 
 def command_of(defect, folder):
-    if "script" in defect:
-        script, *arguments = shlex.split(defect["script"])
-        return [str(folder / script), *arguments]
-    return ["holdfast", "replay", f"--system={defect['system']}", str(folder / defect["plan"])]
+    script, *arguments = shlex.split(defect["script"])
+    return [str(folder / script), *arguments]
 
 
 def run_script(defect, folder, programs):
@@ -90,9 +89,9 @@ def control_passes(defect, folder, programs):
 
 def run_plan(defect, folder, holdfast, programs):
     """The same for the plan. Unlike `replay`, `run` names the known defects that its finding resembles."""
+    flags = defect.get("plan_flags", [f"--system={defect['system']}"])
     with tempfile.TemporaryDirectory() as out:
-        done = run([holdfast, "run", f"--system={defect['system']}", f"--plan={folder / defect['plan']}", "--repeat=0",
-                    "--no-minimize", f"--out={out}"], programs)
+        done = run([holdfast, "run", *flags, f"--plan={folder / defect['plan']}", "--repeat=0", "--no-minimize", f"--out={out}"], programs)
     said = (f"\ncode: {defect['judge']}.", f"\nresembles the known defect {defect['name']}: ")
     return done.returncode == 1 and all(line in done.stdout for line in said), done.stdout
 

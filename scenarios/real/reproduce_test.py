@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from typing import Any
 
 SCRIPT = {"name": "toy-loss", "system": "toy", "version": "1.0", "script": "script loss"}
 PLAN = {"name": "toy-loss", "system": "toy", "version": "1.0", "plan": "loss.plan", "judge": "restore"}
@@ -22,7 +23,7 @@ def finding(code: str, resembled: str, status: int = 1) -> str:
 
 
 class Judging(unittest.TestCase):
-    def check(self, status: int, defects: list[dict[str, str]], program: str, *flags: str, systems: str = SYSTEMS) -> str:
+    def check(self, status: int, defects: list[dict[str, Any]], program: str, *flags: str, systems: str = SYSTEMS) -> str:
         """`program` is the text of the script, and of a run of the plan. Returns the output."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for module in ("reproduce.py", "defect_pages.py"):
@@ -54,6 +55,11 @@ class Judging(unittest.TestCase):
         program = finding("restore.fails", "toy-loss")
         self.assertIn("toy-loss: shown by 5 of 5 runs", self.check(0, [PLAN], program))
         self.assertIn("toy-loss: found by replay 1 ", self.check(0, [SCRIPT | PLAN], program, "--plans"))
+
+    def test_a_plan_of_a_tool_runs_on_its_recipe(self) -> None:
+        program = '[ "$2" = --recipe=toy-dump ] || exit; ' + finding("restore.fails", "toy-loss")
+        self.check(0, [{**PLAN, "plan_flags": ["--recipe=toy-dump"]}], program)
+        self.check(1, [PLAN], program)
 
     def test_a_plan_with_any_other_finding_is_rejected(self) -> None:
         for program in (finding("restore.fails", "toy-loss-of-more"), finding("liveness.not-idle", "toy-loss"),

@@ -288,8 +288,12 @@ def dump_and_restore(case: DumpCase, control: bool) -> Outcome:
     server.sql("CREATE DATABASE restored", case.steps, case.control if control else case.trigger)
 
     def restore() -> str:
-        run("pg_dump", "-h", server.host, "--no-sync", "-f", "dump.sql", "postgres")
-        run(*server.psql("restored"), "-f", "dump.sql")
+        if case.is_parallel:
+            run("pg_dump", "-h", server.host, "--no-sync", "-Fd", "-f", "dump", "postgres")
+            run("pg_restore", "-h", server.host, "--jobs=2", "-d", "restored", "dump")
+        else:
+            run("pg_dump", "-h", server.host, "--no-sync", "-f", "dump.sql", "postgres")
+            run(*server.psql("restored"), "-f", "dump.sql")
         return server.sql(case.question, database="restored")
 
     found = result_or_error(restore)

@@ -7,6 +7,7 @@ class DumpCase(NamedTuple):
     trigger: str  # the last step
     control: str  # a similar last step, after which the dump is right
     question: str = "SELECT count(*) || ' rows' FROM child"  # asked of the original and of the restored database
+    is_parallel: bool = False  # pg_restore loads the dump with two jobs
 
 
 FAMILY = "CREATE TABLE parent (a int, b text); CREATE TABLE child () INHERITS (parent); INSERT INTO child VALUES (1)"
@@ -56,4 +57,17 @@ DUMP_CASES = {
         trigger="ALTER TABLE child ALTER c SET EXPRESSION AS (a + 8)",
         control="ALTER TABLE parent ALTER c SET EXPRESSION AS (a + 8)",
         question="SELECT c FROM child"),
+    "dump-default-conflict": DumpCase(
+        steps=f"{FAMILY}; CREATE TABLE second (a int DEFAULT 1); ALTER TABLE child INHERIT second",
+        trigger="ALTER TABLE parent ALTER a SET DEFAULT 3",
+        control="ALTER TABLE parent ALTER a SET DEFAULT 1"),
+    # pg_restore begins with the largest tables. One job is busy with `large`, while the other comes to the key before the small child.
+    "dump-key-before-rows": DumpCase(
+        steps="CREATE TABLE large AS SELECT generate_series(1, 2000000); "
+              "CREATE TABLE target (a int PRIMARY KEY); INSERT INTO target SELECT generate_series(1, 1000); "
+              "CREATE TABLE parent (a int) PARTITION BY LIST (a); CREATE TABLE child PARTITION OF parent DEFAULT; "
+              "INSERT INTO child VALUES (0)",
+        trigger="ALTER TABLE parent ADD FOREIGN KEY (a) REFERENCES target NOT VALID",
+        control="ALTER TABLE child ADD FOREIGN KEY (a) REFERENCES target NOT VALID",
+        is_parallel=True),
 }

@@ -254,6 +254,29 @@ bool IngestionIsHidden(bool control) {
   return found != "new";
 }
 
+// In the control the transaction commits before the database is opened again.
+bool PreparedWalAborts(bool control) {
+  rocksdb::Options options;
+  options.create_if_missing = true;
+  options.max_total_wal_size = 1000;
+  rocksdb::TransactionDB* db = nullptr;
+  Check(rocksdb::TransactionDB::Open(options, {}, PathOf("live"), &db));
+  rocksdb::Transaction* const transaction = db->BeginTransaction({});
+  Check(transaction->SetName("pending"));
+  Check(transaction->Put("other", "1"));
+  Check(transaction->Prepare());
+  if (control) Check(transaction->Commit());
+  delete transaction;
+  delete db;
+  Check(rocksdb::TransactionDB::Open(options, {}, PathOf("live"), &db));
+  rocksdb::ColumnFamilyHandle* second = nullptr;  // The limit on WALs holds only with several families.
+  Check(db->CreateColumnFamily(options, "second", &second));
+  ExpectAbort();
+  Check(db->Put({}, "key", std::string(options.max_total_wal_size, 'x')));
+  Check(db->Put({}, "key", "new"));
+  return false;
+}
+
 }  // namespace
 
 int main(int count, char** arguments) {
@@ -266,6 +289,7 @@ int main(int count, char** arguments) {
       {"import-ignores-ranges", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/false); }},
       {"import-of-range-aborts", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/true); }},
       {"small-buffer-aborts", SmallBufferAborts},
+      {"prepared-wal-aborts", PreparedWalAborts},
       {"ingestion-is-hidden", IngestionIsHidden},
       {"compaction-disorders-keys", CompactionDisordersKeys}};
   if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
