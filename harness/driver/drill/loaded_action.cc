@@ -173,6 +173,7 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
 absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command, DrillSite::Period* period) {
   absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
   if (!calls.ok()) return calls.status();
+  parts_.counted->Add(*calls);
   // A power loss can't harm what has written nothing to the disk.
   const auto changes = [this](const Drill::Call& call) {
     if (drill_.action() != Drill::BACKUP) return plan::CanStrikeAt(Drill::POWER, call);
@@ -182,7 +183,6 @@ absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command,
     fault->CutPower();
     return fault->End();
   }
-  parts_.counted->Add(*calls);
   if (is_command) parts_.counted->system_calls = system_.user_backup()->details().counts;
   period->calls = is_command ? WithSystemCalls(*std::move(calls), *system_.user_backup()) : *std::move(calls);
   return absl::OkStatus();
