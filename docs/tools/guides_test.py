@@ -123,10 +123,11 @@ class GuidesTest(unittest.TestCase):
 
     def test_wrong_examples_are_noticed(self) -> None:
         page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "page.md"
-        printing = "echo a 1; echo b\n```\n```text output\n"
-        right = [printing + "a 23\n...\nb", "true  # exit status 1 if slow"]
-        wrong = [printing + "c", printing + "b\na", "false\ntrue", "true  # exit status 1\ntrue",
-                 "(exit 2)  # exit status 1 if slow", "echo a.sh:3\n```\n```text output\na.sh:4"]
+        printing = "echo a 12 of 15.18; echo b\n```\n```text "
+        right = [printing + "output\na 12 of 17.6\n...\nb", printing + "sample\na 3 of", "true  # exit status 1 if slow",
+                 "true\n```\n```sh installed\necho c\n```\n```text output\nc"]
+        wrong = [*(printing + "output\n" + text for text in ("c", "b\na", "a 3", "a 1", "2 of")), printing + "sample\nc",
+                 "false\ntrue", "true  # exit status 1\ntrue", "(exit 2)  # exit status 1 if slow"]
         for block in right + wrong:
             page.write_text(f"```sh test\n{block}\n```\n")
             self.assertEqual(bool(failed_example(page)), block in wrong, block)

@@ -7,8 +7,8 @@ Usage: run_guide.py [--installed] PAGE. The mark of a fenced block says what hap
                  Give each command its own line, since the shell overlooks a failure before "&&".
   sh installed   The same, but only with --installed. It installs the package or needs it; scenarios/nightly/packages_test.sh runs it.
   sh file=NAME   It is saved as this file.
-  text output    Its lines must be in the output of the block before it, in this order and with any numbers but those of a
-                 script's lines. "..." is a gap.
+  text output    Its lines must be in the output of the block before it, in this order. "..." is a gap. Versions and dates may differ.
+  text sample    The same, but all numbers may differ, as counts do between platforms.
 """
 import argparse
 import os
@@ -20,7 +20,7 @@ import tempfile
 from pathlib import Path
 
 FENCED = re.compile(r"^```(.*)\n((?:.*\n)*?)```$", flags=re.MULTILINE)
-NUMBER = re.compile(r"(?<!\.sh:)(?<!\d)\d+")
+MAY_DIFFER = {"text output": re.compile(r"\d+(?:[.-]\d+)+"), "text sample": re.compile(r"\d+")}
 
 
 def with_checks(block: str) -> str:
@@ -30,10 +30,14 @@ def with_checks(block: str) -> str:
     return re.sub(r"(?m)^(.*)# exit status (\d)( if .*)?$", checked, block)
 
 
-def missing_line(expected: str, output: str) -> str:
-    rest = NUMBER.sub("0", output)
+def missing_line(expected: str, output: str, may_differ: re.Pattern[str]) -> str:
+    def normal(text: str) -> str:
+        # The brackets keep "1 mistake" from being found in "11 mistakes".
+        return re.sub(r"\d+", r"<\g<0>>", may_differ.sub("0", text))
+
+    rest = normal(output)
     for line in expected.splitlines():
-        for part in filter(None, NUMBER.sub("0", line).split("...")):
+        for part in filter(None, normal(line).split("...")):
             _, found, rest = rest.partition(part)
             if not found:
                 return line
@@ -51,15 +55,17 @@ def failure_of(text: str, marks: list[str], outputs: Path) -> str:
             output = shlex.quote(f"{outputs}/{number}")
             script += f"exec >{output} 2>&1\nSECONDS=0\n{with_checks(block)}echo $SECONDS >{output}.seconds\n"
     subprocess.run(["bash", "-eo", "pipefail", "-c", script], env=os.environ | {"NO_COLOR": "1"}, stdin=subprocess.DEVNULL, check=False)
-    output = ""
+    printed: str | None = ""  # by the last block; None if that was left out
     for number, (mark, block) in enumerate(blocks):
         if mark in marks:
-            output, seconds = (outputs / str(number)).read_text(errors="replace"), outputs / f"{number}.seconds"
+            printed, seconds = (outputs / str(number)).read_text(errors="replace"), outputs / f"{number}.seconds"
             if not seconds.exists():
-                return f"this has failed:\n{block}{output}"
+                return f"this has failed:\n{block}{printed}"
             print(f"{int(seconds.read_text())} s: {block.splitlines()[0]}")
-        elif mark == "text output" and (line := missing_line(block, output)):
-            return f'the line "{line}" is not in:\n{output}'
+        elif mark == "sh installed":
+            printed = None
+        elif mark in MAY_DIFFER and printed is not None and (line := missing_line(block, printed, MAY_DIFFER[mark])):
+            return f'the line "{line}" is not in:\n{printed}'
     return "" if script else "the page has no example"
 
 

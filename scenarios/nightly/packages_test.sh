@@ -78,7 +78,13 @@ for release in "${releases[@]}"; do
   run_example "the .deb in $release" holdfast
   output=$(inside sh -c 'find /usr/bin \( -name "holdfast*" -o -name "sut-*" \) -type f -exec ldd {} +')
   [[ $output != *'not found'* ]] || fail "the .deb lacks libraries" "$output"
+
+  # The README must name all that it needs, so it gets another fresh system. Only run_guide.py needs Python beforehand.
+  rm -r --one-file-system "$root"
+  make_root "$release"
+  apt_get install python3
   output=$(inside ./run_guide.py --installed README.md 2>&1) || fail "the README in $release" "$output"
+  printf 'ok: the README in %s\n%s\n' "$release" "$output"
 done
 
 apt_get install lintian
