@@ -127,7 +127,7 @@ class GuidesTest(unittest.TestCase):
         right = [printing + "output\na 12 of 17.6\n...\nb", printing + "sample\na 3 of", "true  # exit status 1 if slow",
                  "true\n```\n```sh installed\necho c\n```\n```text output\nc"]
         wrong = [*(printing + "output\n" + text for text in ("c", "b\na", "a 3", "a 1", "2 of")), printing + "sample\nc",
-                 "false\ntrue", "true  # exit status 1\ntrue", "(exit 2)  # exit status 1 if slow"]
+                 printing + "ouput\nb", "false\ntrue", "true  # exit status 1\ntrue", "(exit 2)  # exit status 1 if slow"]
         for block in right + wrong:
             page.write_text(f"```sh test\n{block}\n```\n")
             self.assertEqual(bool(failed_example(page)), block in wrong, block)

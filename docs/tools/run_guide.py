@@ -7,7 +7,8 @@ Usage: run_guide.py [--installed] PAGE. The mark of a fenced block says what hap
                  Give each command its own line, since the shell overlooks a failure before "&&".
   sh installed   The same, but only with --installed. It installs the package or needs it; scenarios/nightly/packages_test.sh runs it.
   sh file=NAME   It is saved as this file.
-  text output    Its lines must be in the output of the block before it, in this order. "..." is a gap. Versions and dates may differ.
+  text output    Its lines must be in the output of the block before it, in this order. "..." is a gap. Dates may differ,
+                 and so may numbers with a dot, such as versions.
   text sample    The same, but all numbers may differ, as counts do between platforms.
 """
 import argparse
@@ -20,7 +21,7 @@ import tempfile
 from pathlib import Path
 
 FENCED = re.compile(r"^```(.*)\n((?:.*\n)*?)```$", flags=re.MULTILINE)
-MAY_DIFFER = {"text output": re.compile(r"\d+(?:[.-]\d+)+"), "text sample": re.compile(r"\d+")}
+MAY_DIFFER = {"text output": re.compile(r"\d+(?:\.\d+)+|\d{4}-\d\d-\d\d"), "text sample": re.compile(r"\d+")}
 
 
 def with_checks(block: str) -> str:
@@ -54,6 +55,8 @@ def failure_of(text: str, marks: list[str], outputs: Path) -> str:
         elif mark in marks:
             output = shlex.quote(f"{outputs}/{number}")
             script += f"exec >{output} 2>&1\nSECONDS=0\n{with_checks(block)}echo $SECONDS >{output}.seconds\n"
+        elif " " in mark and mark not in (*MAY_DIFFER, "sh installed"):
+            return f'the mark "{mark}" is unknown'
     subprocess.run(["bash", "-eo", "pipefail", "-c", script], env=os.environ | {"NO_COLOR": "1"}, stdin=subprocess.DEVNULL, check=False)
     printed: str | None = ""  # by the last block; None if that was left out
     for number, (mark, block) in enumerate(blocks):

@@ -221,10 +221,13 @@ class Postgres(InFolder):
         need_abilities(HOLDFAST, SANDBOX, DISK)
         super().setUp()
 
-    def test_a_power_loss_after_the_only_backup_names_the_known_defect_of_the_tool(self) -> None:
-        output = self.holdfast("run", "--recipe=pg_dump", f"--plan={HERE.parent / 'real/tools/pg_dump-plain-not-synced.plan'}",
-                               "--disk=xfs", "--repeat=0", "--no-minimize", status=1)
-        self.assertIn("resembles the known defect pg_dump-plain-not-synced", output)
+    def test_a_power_loss_after_the_only_backup_is_blamed_on_the_tool_only_if_a_file_is_cut(self) -> None:
+        script = self.copy("pg_dump") / "backup"
+        run = ["run", "--recipe=mine", f"--plan={HERE.parent / 'real/tools/pg_dump-plain-not-synced.plan'}", "--disk=xfs", "--repeat=0",
+               "--no-minimize"]
+        self.assertIn("resembles the known defect pg_dump-plain-not-synced", self.holdfast(*run, status=1))
+        self.replace(script, 'sync "$HOLDFAST_REPOSITORY"', "true")
+        self.assertNotIn("resembles", self.holdfast(*run, status=1))
 
     def test_a_bare_sync_makes_the_archive_durable(self) -> None:
         script = self.copy("pg_basebackup") / "archive-wal"
