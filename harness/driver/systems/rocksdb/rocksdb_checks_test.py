@@ -80,7 +80,7 @@ class Checks(unittest.TestCase):
         full = FAMILY | {f"row: s1.f:s1.k{i}": "v" for i in range(5)}
         prepared = {"prepared: s1.t": "exists"}
         later = {"row: default:s1.a": "v", "row: default:s1.b": "v"}
-        moments = [("", full), ("prepare", full | prepared), ("drop s1.f", prepared), ("rollback", {}), ("write", later)]
+        moments: Moments = [("", full), ("prepare", full | prepared), ("drop s1.f", prepared), ("rollback", {}), ("write", later)]
         self.assertIn("is restored without a command drop", self.restore({"s1.": moments}, full | later))
 
     def test_a_backup_without_a_wal_owes_no_order(self) -> None:
