@@ -15,6 +15,7 @@
 #include "harness/cli/investigate.h"
 #include "harness/cli/script_diagnosis.h"
 #include "harness/cli/script_stage.h"
+#include "harness/cli/stop_signal.h"
 #include "harness/cli/terminal.h"
 #include "harness/driver/host/programs.h"
 #include "harness/driver/stage/rehearsal.h"
@@ -130,6 +131,13 @@ int PrintResultOfTry(const campaign::Campaign& result, const TryFlags& flags) {
   return ExitCodeOf(result.verdict());
 }
 
+// Ctrl-C also reaches the servers of a rehearsal, whose errors then say nothing about the script.
+int FailUnlessInterrupted(const absl::Status& status) {
+  if (!StopRequested()) return Fail(status);
+  absl::FPrintF(stderr, "holdfast: interrupted, so there is no verdict\n");
+  return kExitInconclusive;
+}
+
 int TryScript(TryFlags flags) {
   if (!flags.duration.empty()) {
     const absl::StatusOr<std::chrono::milliseconds> duration = ParseDuration("--duration", flags.duration);
@@ -139,7 +147,7 @@ int TryScript(TryFlags flags) {
   if (!CanWriteTo(flags.folder)) return Refuse("--out " + flags.folder + ": it can't be written");
   process::EnterUserNamespaceIfWanted().IgnoreError();
   absl::StatusOr<driver::Stage> stage = StageWithoutServer(flags);
-  if (!stage.ok()) return Fail(stage.status());
+  if (!stage.ok()) return FailUnlessInterrupted(stage.status());
   if (flags.only_lists_needs) {
     absl::PrintF("%s\n", stage->fields.system());
     for (const std::string& client : stage->fields.s3_clients()) absl::PrintF("%s\n", client);
@@ -154,7 +162,7 @@ int TryScript(TryFlags flags) {
   const absl::StatusOr<campaign::Campaign> result =
       stage.ok() ? RunListOnStage(*stage, flags, &progress) : stage.status();
   progress.Clear();
-  return result.ok() ? PrintResultOfTry(*result, flags) : Fail(result.status());
+  return result.ok() ? PrintResultOfTry(*result, flags) : FailUnlessInterrupted(result.status());
 }
 
 // An entry of the list is a small plan already, and the verdict names the line, so findings are kept as they are.

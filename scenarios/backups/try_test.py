@@ -206,6 +206,17 @@ class RemediesOfShells(InFolder):
         (self.folder / "env").write_text("NOTES=/srv/notes/notes.db")
         self.assertIn("sh was bash", self.find(3, "The files of a running database are copied.", ".backup", "--env-file=env"))
 
+    def test_a_script_of_an_image_finds_its_library(self) -> None:
+        self.write(". /app/lib/save.sh || exit 1", "save")
+        (self.folder / "env").write_text("KIND=sqlite")
+        self.assertIn("put save.sh beside it", self.call(2, "try", "--env-file=env", "backup.sh"))
+        self.write("save() {", f"  cp /srv/notes/notes.db {DATED}.db", "}", name="save.sh")
+        self.assertRegex(self.call(1, "try", "nice", "bash", "backup.sh"), "(?s)backup.sh: 1 mistake.*save.sh:3  The files of a running")
+
+    def test_an_increment_is_not_taken_for_a_night_without_a_backup(self) -> None:
+        self.write(f'if [ $(date +%u) = 2 ]; then {SQLITE} ".backup {DATED}.db"; else {SQLITE} .dump | base64 >{DATED}.delta; fi')
+        self.assertRegex(self.call(2, "try", "backup.sh"), "delta, which may be encrypted or incremental")
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -226,7 +237,8 @@ class RemediesOfShells(InFolder):
 class Uploads(InFolder):
     def test_an_upload_of_each_client_fails(self) -> None:
         need_abilities(str(HOLDFAST), "scripts that upload to S3")
-        for upload in ("aws s3 cp $f s3://saved/", "s3cmd put $f s3://saved/", "rclone copy $f far-away:saved", "mc cp $f far/saved/"):
+        for upload in ("aws s3 cp $f s3://saved/", "s3cmd put $f s3://saved/", "rclone copy $f far-away:saved", "mc cp $f far/saved/",
+                       "rclone copy $f \":s3,endpoint='http://127.0.0.1:1':saved\""):
             with self.subTest(upload):
                 self.write("f=/tmp/$(date +%F).db", f'{SQLITE} ".backup $f" || exit 1', upload, "rm $f")
                 self.find(4, "A failed upload is reported as a success.", "|| exit 1")
@@ -309,6 +321,11 @@ class Mariadb(InFolder):
     def test_a_dump_that_only_loses_its_closing_comment_passes(self) -> None:
         self.write("set -e", "mysqldump -uroot -pmade-up -RE --single-transaction crm >/srv/saved/new", f"mv /srv/saved/new {DATED}")
         self.call(0, "try", "backup.sh")
+
+    def test_the_tool_overlooks_an_error_of_its_own_file(self) -> None:
+        self.write(f"mysqldump -uroot -pmade-up -RE --single-transaction crm --result-file={DATED}")
+        self.find(2, "mysqldump itself hides its failure.", "| cat >FILE")
+        self.mend(("mysqldump", "set -o pipefail; mysqldump"), ("--result-file=", "| cat >"))
 
     def test_only_the_restore_names_the_database(self) -> None:
         self.call(0, "systems", "test", self.system, "--save=mysqldump --single-transaction -AER >/var/backups/all",

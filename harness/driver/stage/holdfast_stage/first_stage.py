@@ -12,6 +12,7 @@ from holdfast_stage import clients, installed, layout, server_needs, source
 from holdfast_stage.stage import PROGRAMS, CannotTest, Stage
 
 VARIABLE = re.compile(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", re.ASCII)
+STARTERS = re.compile(r"(ba|da|k|z)?sh|python[\d.]*|perl|env|(io)?nice|flock|timeout|chronic")  # as in a line of a crontab
 SECRET_NAME = re.compile(r"pass|secret|token|key|(?<=_)pwd?\b", re.IGNORECASE)
 
 
@@ -62,8 +63,11 @@ def _of_script(restore: str, name: str, *arguments: str) -> Stage:
     if os.path.isfile(restore) and Path(restore).with_name("campaign.json").exists():
         raise CannotTest(f"--restore {restore}: copy it out of that folder, which the next try replaces")
     restore = command_of(restore, []) if os.path.isfile(restore) else restore
-    return Stage(script=os.path.abspath(script), save=command_of(script, list(arguments)), restore=restore or f"exec {PROGRAMS}/restore.sh",
-                 sources=[os.path.abspath(script)])
+    save = command_of(script, list(arguments))
+    if STARTERS.fullmatch(os.path.basename(script)):
+        script = next(filter(source.is_script, arguments), script)
+    script = os.path.abspath(script)
+    return Stage(script=script, save=save, restore=restore or f"exec {PROGRAMS}/restore.sh", sources=[script])
 
 
 def first_stage(options: list[str]) -> Stage:

@@ -12,10 +12,14 @@ from holdfast_stage.stage import CannotTest
 HERE = Path(__file__).resolve().parent
 
 
+def folder_of(system: str) -> str:
+    """./dev installs what Debian lacks into a folder above the build."""
+    return next(filter(os.path.isdir, (f"{folder}/systems/{system}/bin" for folder in HERE.parents)), "")
+
+
 def _search_path() -> list[str]:
-    """./dev installs the programs for S3 into a folder above the build."""
     of_postgres = sorted(glob.glob("/usr/lib/postgresql/*/bin"), key=lambda path: -float(path.split("/")[-2]))
-    return [*os.get_exec_path(), "/usr/sbin", "/sbin", *of_postgres, *(f"{folder}/systems/s3/bin" for folder in HERE.parents)]
+    return [*os.get_exec_path(), "/usr/sbin", "/sbin", *of_postgres, *filter(None, [folder_of("s3")])]
 
 
 def find(program: str) -> str:

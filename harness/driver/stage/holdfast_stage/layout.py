@@ -46,6 +46,6 @@ def complete(stage: Stage) -> None:
     """Sets the fields that follow from the others."""
     mounts = _mounts(stage)
     stage.mounts = [{"source": source, "target": target, "only_in_backups": stage.system == "sqlite"} for source, target in mounts]
-    made = [*stage.files, *stage.program_paths, *stage.sockets, *stage.hidden, *(target for _, target in mounts)]
+    made = [*stage.files, *stage.links, *stage.program_paths, *stage.sockets, *stage.hidden, *(target for _, target in mounts)]
     folders = [*PROGRAM_FOLDERS, "/etc/init.d", *BACKUP_PLACES, *stage.folders, *(os.path.dirname(path) for path in made)]
     stage.opened = distinct(os.path.realpath(folder) for folder in folders)

@@ -123,6 +123,8 @@ def _place_programs(stage: Stage) -> None:
     programs = {path.name: str(path) for path in Path(PROGRAMS, "bin").iterdir()}
     if (folder := os.environ.get("HOLDFAST_PROGRAMS")) and folder not in layout.PROGRAM_FOLDERS:
         programs |= {name: f"{folder}/{name}" for name in os.listdir(folder) if OF_DATABASES.fullmatch(name)}
+    elif folder := installed.folder_of(stage.system):
+        programs |= {name: f"{folder}/{name}" for name in os.listdir(folder) if OF_DATABASES.fullmatch(name) and not installed.find(name)}
     for name, target in programs.items():
         for folder in layout.PROGRAM_FOLDERS:
             if folder == "/usr/bin" or os.path.lexists(f"{folder}/{name}") or name in ("sendmail", "service"):
@@ -150,6 +152,8 @@ def _place_files(stage: Stage) -> None:
         os.makedirs(os.path.dirname(path), exist_ok=True)
         Path(path).write_text(text)
         os.chmod(path, 0o600)
+    for path, own_file in stage.links.items():
+        _link(path, own_file)
     for mount in stage.mounts:
         target = Path(str(mount["target"]))
         (target.parent if stage.system == "sqlite" else target).mkdir(parents=True, exist_ok=True)

@@ -66,7 +66,7 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
     made = {one.path for one in trace.accesses if one.makes and not one.error}
     own = {one.path for one in trace.accesses if one.makes}  # The script has at least tried to make these.
     skipped = (work_directory, *(str(mount["target"]) for mount in stage.mounts), *filter(None, [stage.data_file]))
-    before = repr([stage.folders, stage.files])
+    before = repr([stage.folders, stage.files, stage.links])
     for process in trace.processes:
         if process.program in ("scp", "rsync") and (remote := re.match(r"[^/]*:(/.*)", "".join(process.arguments[-1:]))):
             _add_folder(stage, os.path.dirname(remote[1]) if os.path.splitext(remote[1])[1] else os.path.normpath(remote[1]))
@@ -98,7 +98,7 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
             _provide(stage, one)
         elif _is_shell(stage, one.process) and not _is_among_programs(one):
             probes.append(one)
-    is_stuck = output and before == repr([stage.folders, stage.files])
+    is_stuck = output and before == repr([stage.folders, stage.files, stage.links])
     if is_stuck and probes and not any(clients.family_of(one.program) and one.time > probes[-1].time for one in trace.processes):
         _provide(stage, probes[-1])
 
@@ -120,14 +120,26 @@ def _add_folder(stage: Stage, folder: str, may_exist: bool = False) -> None:
         add(stage.folders, [folder])
 
 
+def _own_file(stage: Stage, path: str) -> str:
+    """Returns the script or the settings that an installation would have copied to this path: lib/log.sh for /app/lib/log.sh."""
+    parts = path.split("/")
+    near = (os.path.join(folder, *parts[start:]) for start in range(1, len(parts))
+            for folder in (os.path.dirname(os.path.abspath(stage.script)), os.getcwd()))
+    return next((file for file in near if file != stage.script and source.text_of(file)
+                 and (source.SETTINGS.search(file) or source.is_script(file))), "")
+
+
 def _provide(stage: Stage, access: Access) -> None:
     path, name = access.path, os.path.basename(access.path)
     code = source.code_of(stage.sources)
-    if re.search(rf"(?m)(^|[;&]|then)\s*(source|\.) .*({source.pattern_of(name, code)})\W*$", code) or ".env" in name:
+    if own_file := _own_file(stage, path):
+        stage.links[path] = own_file
+        add(stage.sources, [own_file] * (stage.next != "RESTORE"))
+    elif source.is_sourced(name, code) or ".env" in name:
         # Only the user knows which variables it sets.
         if stage.environment:
             stage.files[path] = "".join(f"{variable}={shlex.quote(value)}\n" for variable, value in stage.environment.items())
-    elif _is_among_programs(access) or access.call == "execve":
+    elif _is_among_programs(access) or access.call == "execve" or path in stage.program_paths:
         add(stage.program_paths, [path] if installed.find(name) or clients.family_of(name) else [])
     elif name.endswith(".cnf") or any(word.startswith("--defaults") and word.endswith(name) for word in access.process.arguments):
         stage.files[path] = f"[client]\nuser=backup\npassword={OWN_PASSWORD}\n"

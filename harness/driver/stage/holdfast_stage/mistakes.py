@@ -23,7 +23,8 @@ LEAVES_OUT_DATA = {"postgres": r"schema-only|s|(exclude-)?(schema|table)(-data)?
 # For each family: the option that gives a dump one moment, and the remedy.
 SNAPSHOTS = {"mariadb": ("single-transaction", "Add `--single-transaction`."),
              "mongodb": ("oplog", "Dump a replica set as a whole, with `--oplog` and without `--db`.")}
-WORKAROUNDS = {"pg_dump-last-write": "Let a program write the file that notices this: `set -o pipefail; pg_dump ... | cat >FILE`.",
+THROUGH_CAT = "Let a program write the file that notices this: `set -o pipefail; {} ... | cat >FILE || exit 1`."
+WORKAROUNDS = {"pg_dump-last-write": THROUGH_CAT.format("pg_dump"),
                "mongodb-last-write": "Let gzip write the file: `set -o pipefail; mongodump ... --archive | gzip >FILE`."}
 # Only flags of `holdfast run` add these.
 OF_FURTHER_FAULTS = {"TWICE": "Two backups at once spoil each other."} | dict.fromkeys(
@@ -72,7 +73,9 @@ def _spelt(options: list[str]) -> str:
 def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
     call = calls.struck(failure)
     if failure.facts.get("program_status") == "0" and call.program and not call.restores:
-        return Mistake(call, f"{call.program} itself hides its failure.", f"{failure.fault}, it exited with 0, and {failure.outcome()}")
+        writes_one_file = failure.is_of_write and re.fullmatch("(mysql|mariadb-)dump", call.program) and len(call.written) == 1
+        return Mistake(call, f"{call.program} itself hides its failure.", f"{failure.fault}, it exited with 0, and {failure.outcome()}",
+                       THROUGH_CAT.format(call.program) if writes_one_file else "")
     programs = [one.program for one in calls.on_line_of(call)]
     is_query = call.program in ("psql", "mysql", "mariadb") and all(dump.place != call.place for dump in calls.dumps())
     what = ("restore" if call.restores else "query" if is_query else "dump" if any(map(clients.family_of, programs)) else

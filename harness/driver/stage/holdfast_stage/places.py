@@ -10,7 +10,6 @@ from holdfast_stage.trace import Process, Trace
 
 LINE_VARIABLE = "HOLDFAST_LINE"  # stand_ins/lines.sh sets it.
 WRITTEN_MAX = 8
-SETTINGS = re.compile(r"\.(sh|bash|env|conf|config|cfg|ya?ml)$")
 
 
 def traced_calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:
@@ -18,12 +17,12 @@ def traced_calls(stage: Stage, trace: Trace, restores: bool) -> list[Call]:
     sources = source.files_of("--restore") if restores else stage.sources
     folders = (os.path.dirname(os.path.abspath(stage.script)) + "/", os.getcwd() + "/")
     add(sources, (one.path for one in trace.accesses if one.call == "openat" and not one.error and not one.makes
-                  and one.path.startswith(folders) and SETTINGS.search(one.path)))
+                  and one.path.startswith(folders) and source.SETTINGS.search(one.path)))
     processes = [process for process in trace.processes[1:] if not process.is_helper]
     # A job of cron often only starts the script that does the work.
     for process in processes:
         if clients.family_of(process.program):
-            files = [file for one in process.lineage() for file in (_told_place(one)[0], _script_of(one))]
+            files = [stage.links.get(file, file) for one in process.lineage() for file in (_told_place(one)[0], _script_of(one))]
             add(sources, (file for file in files if source.is_shell_script(file) and not clients.family_of(os.path.basename(file))))
     return [Call(process.program, process.arguments, *_place(process, sources), restores, sorted(process.written)[:WRITTEN_MAX])
             for process in processes]

@@ -13,6 +13,7 @@ from holdfast_stage.trace import Trace
 COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
 UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
 MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)
+ODD_NAME = re.compile(r"""(?i)["'`.](back|audit)( |["'`])""")  # The sample has "Back Office" and "Audit Log".
 MEND = "look whether it does so in production too"
 PROMPTS_MAX = 50
 
@@ -22,9 +23,16 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     said = [line for line in (*run.output().splitlines(), *errors) if COMPLAINT.search(line)]
     last = (said[:1] or errors[-1:] or run.output().splitlines()[-1:] or [run.complaint * (not run.succeeded)])[0].strip()
     code = source.code_of(filter(source.is_shell_script, stage.sources))
-    unset = source.unset_variables(code, trace.processes[0].environment | stage.environment)
+    # A script that tests a variable either names it in its complaint, or gets along without it.
+    unset = [name for name in source.unset_variables(code, trace.processes[0].environment | stage.environment)
+             if not stage.environment or name in run.output() or not re.search(rf"\[ [^]]*\$\{{?{name}\b", code)]
+    failed = [one for one in trace.processes if one.status and clients.family_of(one.program)]
+    if failed and failed[-1].program not in last and not MISSING_PROGRAM.search(last):
+        last += f" ({failed[-1].program} has exited with {failed[-1].status})"
     if missing := MISSING_PROGRAM.search(trace.errors):
-        advice = f"install {missing[1] or missing[2]}, or name its folder with --programs"
+        advice = _how_to_get(stage, missing[1] or missing[2])
+    elif failed and ODD_NAME.search(last):
+        advice = "the sample has names with blanks and capitals, which it has to quote"
     elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
         advice = "its arguments belong into --restore" if stage.next == "RESTORE" else "its arguments follow its name"
     elif re.search(r"\broot\b(?!')|sudo", last) and os.geteuid() != 0:
@@ -34,7 +42,14 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     if "save" in stage.given:  # That command has neither --env-file nor --database.
         advice = advice.replace("--env-file gives", "NAME=value before the script gives") * ("--database" not in advice)
     name = "the command of --restore" if stage.next == "RESTORE" else os.path.basename(stage.script)
-    return CannotTest(f"{name} {what}" + (f": {stage.shown(last)[:300]}" if last else "") + (f"; {advice}" if advice else ""))
+    return CannotTest(f"{name} {what}" + (f": {stage.shown(last)[:300].rstrip('.')}" if last else "") + (f"; {advice}" if advice else ""))
+
+
+def _how_to_get(stage: Stage, program: str) -> str:
+    libraries = [path for path in stage.files if path.endswith((".sh", ".bash"))]
+    if libraries and not clients.family_of(program):
+        return f"put {os.path.basename(libraries[0])} beside it if that defines {program}, or else install that program"
+    return f"install {program}, or name its folder with --programs"
 
 
 def _has_touched_server(stage: Stage, run: Run, trace: Trace) -> bool:

@@ -20,7 +20,7 @@ RETENTION = (r"(?i)(?:keep|ret(?:ain|ention)|max|rotat|count|copies|days)\w*\W{1
 
 
 def learn(stage: Stage, run: Run) -> None:
-    if not run.has_server:
+    if not run.succeeded:
         refusals.check_prompts(stage, run)
     trace = Trace(run.work_directory + "/stage/trace")
     if not trace.processes:
@@ -73,7 +73,8 @@ def learn(stage: Stage, run: Run) -> None:
 def _machine_of(stage: Stage, with_server: bool = True) -> str:
     """Returns a text that changes if the machine has to be built anew."""
     logins = [login for login in stage.logins if login[:2] not in (("postgres", ""), ("root", ""), ("default", "holdfast"))]
-    return repr([stage.data_file, stage.folders, stage.files, stage.program_paths, stage.accounts, stage.names, stage.sh_is_bash,
+    return repr([stage.data_file, stage.folders, stage.files, stage.links, stage.program_paths, stage.accounts, stage.names,
+                 stage.sh_is_bash,
                  *with_server * [stage.databases, stage.idle_databases, logins, stage.replica_set, stage.mounts, stage.hosts,
                                  stage.addresses, stage.ports, stage.sockets, stage.ends_at_sleep, stage.hidden, stage.s3_clients]])
 
@@ -83,7 +84,7 @@ def _needs_stage(stage: Stage, calls: list[Call]) -> bool:
     plain = ("postgres", "root", "default", "holdfast")
     stand_ins = " ".join(layout.STAND_INS[file] for file in ("container", "kubectl", "service", "remote", "s3")).split()
     return bool(stage.hosts or stage.addresses or stage.ports or stage.sockets or stage.data_file or stage.files or stage.folders
-                or (stage.databases != OWN_DATABASES and set(stage.databases) - set(plain))
+                or stage.links or (stage.databases != OWN_DATABASES and set(stage.databases) - set(plain))
                 or any(login.user not in plain or login.password not in ("", "holdfast") for login in stage.logins)
                 or any(call.program in stand_ins for call in calls))
 

@@ -16,6 +16,7 @@ from holdfast_stage.names import CHANGING, pattern_of
 from holdfast_stage.stage import CannotTest, Stage, distinct
 
 BYTES_MIN = 1024  # No backup of the sample is smaller.
+INCREMENTAL = r"(\S*backup|innobackupex) (.* )?--incremental|pg_basebackup (.* )?-i "
 
 HEAD = r"""#!/bin/bash
 # Restores the newest complete backup of {script} into a new server. `holdfast try` has written this file.
@@ -128,10 +129,12 @@ def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Co
     remote = (work_directory + "/stage-buckets", *(word.partition(":")[2] for word in targets), *piped)
     first_end = max(stage.first_files.values())
     new = [path for path, changed in files.items() if changed != stage.first_files.get(path)]
+    # What is new and has no known format may be an increment.
+    old = [] if any(path in stage.backup_files or path.startswith(remote) for path in new) else list(files)
     copies: list[Copy] = []
     with tempfile.TemporaryDirectory(dir=work_directory + "/stage") as scratch:
         # A file of the first night may have been moved or copied. A script that writes nothing new still has its first backup.
-        for paths in ([path for path in new if os.stat(path).st_mtime_ns > first_end], new, list(files)):
+        for paths in ([path for path in new if os.stat(path).st_mtime_ns > first_end], new, old):
             for path in [] if copies else paths:
                 copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote))
                            for content in contents_of(Path(path), scratch)]
@@ -181,11 +184,14 @@ def _shown(copy: Copy) -> str:
 
 def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
     """`files` are those that two nights have left, with the times of their last changes."""
+    if any(re.match(INCREMENTAL, " ".join([call.program, *call.arguments])) for call in stage.calls):
+        raise CannotTest("the backups are incremental; give the command that restores them with --restore")
     copies = _copies(stage, files, work_directory)
     chosen = _chosen(stage, copies)
     if not chosen:
-        largest = max(files, key=os.path.getsize).replace(work_directory + "/stage-buckets", "s3:/")
-        raise CannotTest(f"Holdfast recognises no backup in {largest}, which may be encrypted; "
+        largest = max(files, key=lambda path: (files[path] != stage.first_files.get(path), os.path.getsize(path)))
+        largest = largest.replace(work_directory + "/stage-buckets", "s3:/")
+        raise CannotTest(f"Holdfast recognises no backup in {largest}, which may be encrypted or incremental; "
                          "give the command that restores it with --restore")
     if "covers" not in stage.given and not chosen[-1].content.has_schema:
         stage.covers = "rows"

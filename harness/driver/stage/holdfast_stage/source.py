@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 BYTES_MAX = 1 << 20
 SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
+SETTINGS = re.compile(r"\.(sh|bash|env|conf|config|cfg|ya?ml)$")
 # The user's commands count as files with the names of their flags.
 COMMANDS: dict[str, str] = {}
 BEFORE_COMMAND = re.compile(r"^\s*(?:(?:if|elif|then|else|do|while|until|!|\{|exec|env|nice|time|sudo(?: -u \S+)?|\w+=\S*)\s+)*")
@@ -46,6 +47,10 @@ def lines_of(path: str) -> dict[int, str]:
     return lines
 
 
+def is_script(path: str) -> bool:
+    return bool(text_of(path).startswith("#!") or (path.endswith((".sh", ".bash", ".py")) and text_of(path)))
+
+
 def is_shell_script(path: str) -> bool:
     first = text_of(path).partition("\n")[0]
     return bool(re.search(rf"\b({'|'.join(SHELLS)})\b", first) if first.startswith("#!") else
@@ -66,8 +71,7 @@ def files_of(flag: str) -> list[str]:
     def named_in(text: str, folder: str) -> list[str]:
         words = [text, *(word for line in text.splitlines() for words in commands_in(line) for word in words[:3])]
         paths = [os.path.abspath(os.path.join(base, re.sub(r"^\$.*?/(?!\*)", "", word))) for word in words for base in ("", folder)]
-        return [path for path in paths if not path.startswith(("/usr/bin/", "/bin/"))
-                and (text_of(path).startswith("#!") or (path.endswith((".sh", ".bash", ".py")) and text_of(path)))]
+        return [path for path in paths if not path.startswith(("/usr/bin/", "/bin/")) and is_script(path)]
 
     scripts = named_in(text_of(flag), "")
     return list(dict.fromkeys([*scripts, flag, *(path for one in scripts for path in named_in(code_of([one]), os.path.dirname(one)))]))
@@ -101,6 +105,10 @@ def pattern_of(program: str, code: str) -> str:
     holders = [name for name, value in assignments(code).items() if re.search(word, value) and (
         not re.match(r"\$\(|`", value) or re.search("which|command -v", value))]
     return "|".join([word, *(rf"\$\{{?{name}\b" for name in holders)])
+
+
+def is_sourced(name: str, code: str) -> bool:
+    return bool(re.search(rf"(?m)(^|[;&]|then)\s*(source|\.) [^|\n]*({pattern_of(name, code)})\W*($|\|\|)", code))
 
 
 def locate(program: str, arguments: list[str], paths: list[str]) -> tuple[str, int]:

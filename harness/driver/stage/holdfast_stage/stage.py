@@ -76,6 +76,7 @@ class Stage:
     sockets: list[str] = field(default_factory=list)
     folders: list[str] = field(default_factory=list)
     files: dict[str, str] = field(default_factory=dict)  # with their content
+    links: dict[str, str] = field(default_factory=dict)  # from where the script's own files are installed to where they lie here
     hidden: list[str] = field(default_factory=list)  # patterns of the user's real backups
     program_paths: list[str] = field(default_factory=list)  # The script looks for programs there that lie elsewhere here.
     sh_is_bash: bool = False
