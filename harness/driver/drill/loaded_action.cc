@@ -188,6 +188,14 @@ absl::Status LoadedAction::AfterSuccess(RepositoryFault* fault, bool is_command,
   return absl::OkStatus();
 }
 
+// A checkpoint hides that a copy of an embedded database lacks its log. On a stage even the calm backups follow one, so
+// some of those under load get none.
+bool LoadedAction::AsksForCheckpoints() const {
+  const bool keeps_log =
+      system_.staged() != nullptr && system_.description().embedded() && drill_.listing() == Drill::AS_STORED;
+  return !drill_.is_calm() && !keeps_log;
+}
+
 absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
   UserBackup::Hooks hooks{.watch = parts_.counted->WatchFor(call_ ? Drill::NO_FAULT : drill_.fault(), drill_, &system_),
                           .on_pause = [fault] { fault->StandStill(); },
@@ -198,7 +206,7 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
                                 fault->Poll();
                                 if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Poll();
                               },
-                          .asks_for_checkpoints = !drill_.is_calm()};
+                          .asks_for_checkpoints = AsksForCheckpoints()};
   if (!drill_.is_calm()) hooks.on_idle = [this] { writer_.KeepBusy(); };
   if (drill_.action() != Drill::BACKUP) {
     // A fault that finds no operation on the repository has no other place in these commands.

@@ -64,6 +64,7 @@ class LoadedAction {
   absl::Status Meanwhile();
   void LetTimePass();
   void Checkpoint();
+  bool AsksForCheckpoints() const;
   // On a stage, a calm backup finds an idle database. A script that is wrong under load then shows its other mistakes
   // too.
   bool IsIdle() const { return drill_.is_calm() && system_.staged() != nullptr; }
