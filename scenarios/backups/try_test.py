@@ -103,6 +103,10 @@ class Sqlite(InFolder):
         self.assertIn("<h1>backup.sh: 1 mistake</h1>", (self.out / "report/index.html").read_text())
         self.mend((f"cp /srv/notes/notes.db {DATED}.db", f'{SQLITE} ".backup {DATED}.db"'))
 
+    def test_a_copy_that_reads_the_file_at_once_still_lacks_the_wal(self) -> None:
+        self.write(f"dd bs=64M if=/srv/notes/notes.db of={DATED}.db")
+        self.find(2, "The files of a running database are copied.", ".backup")
+
     def test_deletion_by_age_goes_on_in_failed_nights(self) -> None:
         deletion = "find /srv/saved -name '*.db' -ctime +90 -delete\n"
         self.write("set -e; find /srv/saved -name '*.tmp' -mtime +1 -delete", f'{deletion}{SQLITE} ".backup {DATED}.db"')
@@ -217,6 +221,16 @@ class RemediesOfShells(InFolder):
         self.write(f'if [ $(date +%u) = 2 ]; then {SQLITE} ".backup {DATED}.db"; else {SQLITE} .dump | base64 >{DATED}.delta; fi')
         self.assertRegex(self.call(2, "try", "backup.sh"), "delta, which may be encrypted or incremental")
 
+    def test_a_trap_replaces_the_status(self) -> None:
+        self.write("set -e; trap 'echo bye; exit 0' EXIT", f'{SQLITE} ".backup {DATED}.db"')
+        self.find(3, HIDDEN_DUMP, "Leave out its `exit 0`")
+        self.mend(("; exit 0", ""))
+
+    def test_a_pipe_to_the_log_loses_the_status(self) -> None:
+        self.write("main() {", f'  {SQLITE} ".backup {DATED}.db" || exit 1', "}", "main | tee /dev/null")
+        self.find(3, HIDDEN_DUMP, "test its status too, with `set -o pipefail`")
+        self.mend(("main |", "set -o pipefail; main |"))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -232,6 +246,30 @@ class RemediesOfShells(InFolder):
         self.write("while true; do", f'  {SQLITE} ".backup {DATED}.db"', "  echo saved; sleep 1d", "done")
         self.assertIn("One turn of its loop is a night", self.find(3, HIDDEN_DUMP, "|| exit 1"))
         self.mend(('.db"', '.db" || exit 1'))
+
+
+class Rotation(InFolder):
+    def test_the_backup_of_the_night_before_is_found_where_it_was_put(self) -> None:
+        for keep in ("mv notes notes.old", "{ tar -cf new notes && mv new before.tar && rm notes; }"):
+            with self.subTest(keep):
+                self.write("cd /srv/saved || exit", f"[ ! -e notes ] || {keep} || exit",
+                           f'rm -f new*; {SQLITE} ".backup new" && mv new notes')
+                self.call(0, "try", "backup.sh")
+
+    def test_a_dump_whose_compression_fails_is_still_a_backup(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db" || exit', f"gzip {DATED}.db", "find /srv/saved -type f -mtime +3 -delete")
+        self.call(0, "try", "backup.sh")
+
+    def test_old_backups_are_deleted_before_the_new_one_is_packed(self) -> None:
+        deletion = "find /srv/saved -type f -mtime +3 -delete\n"
+        self.write(f'set -e; {SQLITE} ".backup /tmp/copy"', f"{deletion}tar -C /tmp -czf {DATED}.tgz copy", "rm /tmp/copy")
+        self.find(3, "Failed nights delete the last good backup.", "only after")
+        self.mend((deletion, ""), ("rm ", deletion + "rm "))
+
+    def test_the_names_are_sorted_the_wrong_way(self) -> None:
+        self.write(f'{SQLITE} ".backup /srv/new" && mv /srv/new {DATED}.db || exit', "ls /srv/saved/* | tail -n +15 | xargs -r rm")
+        self.find(3, "The rotation deletes the newest backup.", "ls -t")
+        self.mend(("ls ", "ls -t "))
 
 
 class Uploads(InFolder):
@@ -351,6 +389,12 @@ class Redis(InFolder):
         self.write("set -e", "redis-cli -h cache -a made-up BGSAVE", f"docker cp cache:/data/dump.rdb {DATED}")
         self.find(4, "The file is copied before Redis has saved it.", "Run `SAVE`")
         self.mend(("BGSAVE", "SAVE"))
+
+    def test_a_failed_query_ends_the_wait_for_the_save(self) -> None:
+        self.write("set -e; before=$(redis-cli LASTSAVE)", "redis-cli BGSAVE",
+                   'while [ "$(redis-cli LASTSAVE)" = "$before" ]; do sleep 1; done', f"cp /var/lib/redis/dump.rdb {DATED}")
+        self.find(4, "A failed query is reported as a success.", "Assign it by itself")
+        self.mend(('[ "$(redis-cli LASTSAVE)"', 'now=$(redis-cli LASTSAVE) || exit 1; [ "$now"'))
 
 
 class Mongodb(InFolder):

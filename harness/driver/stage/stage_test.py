@@ -81,6 +81,12 @@ class Remedies(InFolder):
                                     "cd a || exit 1", kind="KILL", fault="pg_dump was killed")
             self.assertEqual(("pipefail" in remedy, "exit 1" in remedy), (True, lacks_exit), branch)
 
+    def test_pipefail_is_not_advised_if_the_status_of_that_program_is_tested(self) -> None:
+        for position in (0, 1):
+            remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", f"[ ${{PIPESTATUS[{position}]}} = 0 ] || echo failed",
+                                    kind="KILL", fault="pg_dump was killed")
+            self.assertEqual("pipefail" in remedy, position == 1)
+
     def test_an_exclusion_is_blamed_only_for_its_own_table(self) -> None:
         for table, remedy in (("visits", "Leave out `-T`."), ("orders", "")):
             self.assertEqual(self.remedy_of("restore.object-missing", f"{table} is missing", "pg_dump -T visits shop"), remedy)
@@ -118,7 +124,7 @@ class RestoreScript(InFolder):
             files[path] = night * 10**9
         first, second, _ = files.items()
         stage = Stage(system="sqlite", data_file=str(self.folder / "new.db"), first_files=dict([first]), folders=[str(self.folder)])
-        restore_script.write(stage, dict([first, second]), str(self.folder))
+        restore_script.write(stage, dict([first, second]), 0, str(self.folder))
         for end, night in (("", 2), ("1", 1)):
             subprocess.run(["bash", "-c", stage.restore_script], env=os.environ | {"NOT_AFTER": end}, check=True, capture_output=True)
             self.assertEqual(int(subprocess.check_output(["sqlite3", stage.data_file, "SELECT n FROM t"])), night)

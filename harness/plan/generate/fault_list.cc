@@ -206,33 +206,50 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   return step;
 }
 
-// A script may do something else on each day of the week, and the next night would hide that.
-std::vector<Step> Rotation(bool has_nights) {
+// A script may do something else on each day of the week, and the next night would hide that. `nights` outlast its
+// retention, and are 0 without a stage.
+std::vector<Step> Rotation(size_t nights) {
   constexpr size_t kOtherWeekdays = 5;
   std::vector<Step> steps;
-  for (size_t made = 0; made < kBackupsForRotation; ++made) {
+  for (size_t made = 0; made < std::max(kBackupsForRotation, nights); ++made) {
     steps.push_back(CalmStep(Drill::BACKUP));
-    if (has_nights && made < kOtherWeekdays) steps.push_back(CalmStep(Drill::RESTORE));
+    if (nights > 0 && made < kOtherWeekdays) steps.push_back(CalmStep(Drill::RESTORE));
   }
   return steps;
 }
 
-// Each night, the program that reads the most from the database is killed as it begins, or else the one that uploads.
-// Without S3, that is the one that copies the most; the stand-in for scp uses cp.
-std::vector<Step> FailedNights(const std::vector<Drill::Call>& calls, uint32_t nights, bool of_upload) {
+// Returns the operations of the programs that upload to S3, or else of those that read from the database.
+std::vector<Drill::Call> ClientKinds(const std::vector<Drill::Call>& calls, bool of_s3) {
   static constexpr std::array kUploaders = {"aws", "s3cmd", "rclone", "mc"};
   std::vector<Drill::Call> kinds = KindsOf(kRequestCall, calls, kKindsMax);
   std::ranges::move(KindsOf(kOpenDataCall, calls, kKindsMax), std::back_inserter(kinds));
-  std::erase_if(kinds, [&](const Drill::Call& kind) {
-    return (std::ranges::count(kUploaders, kind.program()) > 0) != of_upload;
+  std::erase_if(kinds,
+                [&](const Drill::Call& kind) { return (std::ranges::count(kUploaders, kind.program()) > 0) != of_s3; });
+  return kinds;
+}
+
+// Returns the operations of the step that takes a finished dump to where it is kept: an upload, a copy (the stand-in
+// for scp uses cp), or a program that packs it. One that reads the dump from a pipe is no step of its own.
+std::vector<Drill::Call> StoringKinds(const std::vector<Drill::Call>& calls) {
+  if (std::vector<Drill::Call> uploads = ClientKinds(calls, /*of_s3=*/true); !uploads.empty()) return uploads;
+  const auto writes_of = [&calls](const std::set<std::string>& programs) {
+    std::vector<Drill::Call> kinds = KindsOf(kAnyWriteCall, calls, kKindsMax);
+    std::erase_if(kinds, [&programs](const Drill::Call& kind) { return !programs.contains(kind.program()); });
+    return kinds;
+  };
+  const std::vector<Drill::Call> pipes = KindsOf(kPipeCall, calls, kKindsMax);
+  const bool is_piped = std::ranges::any_of(ClientKinds(calls, /*of_s3=*/false), [&pipes](const Drill::Call& reader) {
+    return std::ranges::count(pipes, reader.program(), &Drill::Call::program) > 0;
   });
-  if (of_upload && kinds.empty()) {
-    kinds = KindsOf(kAnyWriteCall, calls, kKindsMax);
-    std::erase_if(kinds, [](const Drill::Call& kind) { return kind.program() != "cp" && kind.program() != "rsync"; });
-  }
+  if (std::vector<Drill::Call> copies = writes_of({"cp", "rsync"}); is_piped || !copies.empty()) return copies;
+  return writes_of({"mv", "cat", "tar", "zip", "gzip", "pigz", "bzip2", "xz", "zstd", "gpg", "openssl"});
+}
+
+// Each night, the busiest of these programs is killed as it begins.
+std::vector<Step> FailedNights(const std::vector<Drill::Call>& kinds, uint32_t nights) {
   if (kinds.empty()) return {};
-  const Drill::Call& reader = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
-  std::vector<Step> steps(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, reader, 0));
+  const Drill::Call& busiest = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
+  std::vector<Step> steps(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, busiest, 0));
   for (Step& step : steps) step.set_salt(kFailedNightSalt);
   return steps;
 }
@@ -330,9 +347,10 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
   });
   if (counted.keeps_only_newest) {
-    entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights > 0)));
-    for (const bool of_upload : {false, true}) {
-      const std::vector<Step> nights = FailedNights(counted.calls.rbegin()->second, counted.failed_nights, of_upload);
+    entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights)));
+    const std::vector<Drill::Call>& calls = counted.calls.rbegin()->second;
+    for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
+      const std::vector<Step> nights = FailedNights(kinds, counted.failed_nights);
       if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
     }
   }

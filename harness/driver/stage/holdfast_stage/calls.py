@@ -11,7 +11,7 @@ from holdfast_stage.names import pattern_of
 from holdfast_stage.stage import Call, Stage
 
 ONLY_ASKS = {"--version", "-V", "--help"}
-COPIES = "cp|tar|rsync|zip|gzip|cat|scp|dd|aws|s3cmd|rclone"
+COPIES = "cp|tar|rsync|zip|gzip|pigz|bzip2|xz|zstd|cat|scp|dd|aws|s3cmd|rclone"
 UPLOADS = "aws|s3cmd|rclone|mc|scp"
 DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
 SQLITE_DUMP = r"(?<![\w})*])\.(backup|dump|clone)\b|vacuum into"
@@ -36,6 +36,14 @@ class Calls:
         return [call for call in self.all
                 if re.fullmatch(programs, call.program[:15]) and re.search(arguments, " ".join(call.arguments), re.IGNORECASE)]
 
+    def in_text(self, pattern: str) -> list[Call]:
+        """Returns lines of the backup script, for what starts no program or has not run in the rehearsal."""
+        return [Call("", [], path, number) for path in self._stage.sources for number, line in source.lines_of(path).items()
+                if re.search(pattern, line)]
+
+    def deletions_by_count(self) -> list[Call]:
+        return self.in_text(r"\b(ls|find)\b.*\| *(tail (-n ?)?.?\+|head -n ?.?-)")
+
     def on_line_of(self, call: Call) -> list[Call]:
         return [one for one in self.all if call.line and one.place == call.place] or [call]
 
@@ -45,7 +53,9 @@ class Calls:
 
     def copies_of_data(self) -> list[Call]:
         names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]
-        return self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
+        of_python = [] if self.in_text(r"(?i)\.backup\(\w|iterdump|vacuum into") else self.in_text(r"\bshutil\.copy")
+        return (self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
+                or (of_python if len(of_python) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
 
     def terminals(self) -> list[Call]:
         return self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
@@ -66,12 +76,14 @@ class Calls:
 
     def struck(self, failure: Failure) -> Call:
         """Of several calls of the program, the fault's file tells which was meant. If it does not, the line is 0."""
-        was_spared = failure.facts.get("program_status") == "0" and not failure.resembles
+        was_spared = failure.has_program_succeeded and not failure.resembles
         if "disk was full" in failure.fault and (was_spared or re.search(r"[./]logs?\b", failure.fault)):
             return self.nowhere  # The disk has stayed full, and may have harmed a later program.
         calls = self.of(re.escape(failure.program))
         if not failure.program:  # The fault has struck the server.
             calls = [call for call in self.all if clients.family_of(call.program)][-1:]
+        if failure.program.endswith("-cli") and not failure.is_of_write and source.has_errexit(self._stage.script):
+            calls = [call for call in calls if source.LOSES_STATUS.match(source.lines_of(call.file).get(call.line, ""))] or calls
         main = [*self.dumps(), *self.of(".*-cli", r"\b(bg)?save\b"), *self.of(UPLOADS, r"\b(cp|sync|put|copy\w*|move)\b")]
         words = _words(failure.shape)
 

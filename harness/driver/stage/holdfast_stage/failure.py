@@ -20,6 +20,9 @@ class Failure:
         place = struck[-1].get("call", {}) if struck else {}
         # A random plan leaves it open which program is struck.
         self.program: str = place.get("program") or "".join(re.findall(r"^(\S+) was killed", self.facts.get("fault", "")))
+        # A broken connection ends the client of Redis with SIGPIPE, so the status is that of its other calls.
+        self.has_program_succeeded = self.facts.get("program_status") == "0" and not (
+            self.program.endswith("-cli") and self.facts["kind"] == "CUT")
         self.shape: str = place.get("shape", "")  # of its file
         self.is_of_write = place.get("operation") in ("any-write", "append", "append-elsewhere", "create", "close", "rename", "link")
         self.fault = re.sub(r",? at (step \d+ of the command|byte \d+)", "", self.facts.get("fault", ""))

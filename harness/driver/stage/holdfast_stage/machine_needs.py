@@ -12,6 +12,7 @@ import shlex
 from pathlib import Path
 
 from holdfast_stage import clients, installed, layout, source
+from holdfast_stage.calls import SQLITE_DUMP
 from holdfast_stage.names import DATED, is_of_another_night, pattern_of
 from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, Stage, add
 from holdfast_stage.trace import Access, Process, Trace
@@ -20,6 +21,7 @@ COPIES = ("cp", "mv", "rsync", "scp", "install")
 READERS = (*COPIES, "tar", "zip", "find", "ls", "df", "du", "cat", "stat", "realpath", "readlink", "test", "tr", "head", "chmod", "chown")
 NOT_OF_SCRIPTS = re.compile(r"/(proc|sys|dev|run/holdfast|usr/share|usr/lib/(?!postgresql)|etc/ld\.so)|.*/(locale|__pycache__)\b")
 ABSENCE = re.compile(r"(?i)no such|not (exist|found|open)|missing|can(not|'t)")
+NUMBERED_DISK = re.compile(r"(/mnt|/media)?/[a-z]+\d")  # The number in /volume1 does not change from night to night.
 LONG_SLEEPS_OF_LOOP = 3
 
 
@@ -45,7 +47,7 @@ def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
         add(stage.data_folders, sorted(folders - {layout.data_folder(stage)}))
     if stage.data_file or stage.family not in ("sqlite", "redis"):
         return
-    made = set()
+    made, found_files = set[str](), list[tuple[bool, str]]()
     for one in trace.accesses:
         process, path = one.process, one.path
         if process.program == "sqlite3":
@@ -54,11 +56,13 @@ def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
             path = os.path.join(process.folder, re.sub(r"^file:|\?.*", "", words[0])) if words and words[0] not in ("", ":memory:") else ""
         elif one.makes or path == _target_of_copy(process):
             made.add(path)
-        elif not layout.DATA_FILE.search(path) or re.search(r"(?i)backup[^/]*(/[^/]*)?$", path.removeprefix(os.getcwd())):
+        elif not layout.DATA_FILE.search(path) or re.search(r"(?i)/backups?/|backup[^/]*(/[^/]*)?$", path.removeprefix(os.getcwd())):
             continue
         if path and path not in made and not DATED.search(path.removeprefix(os.getcwd())) and not path.startswith(work_directory):
-            stage.data_file = os.path.realpath(path)
-            return
+            is_dumped = process.program == "sqlite3" and re.search(SQLITE_DUMP, " ".join(process.arguments), re.IGNORECASE)
+            found_files.append((bool(is_dumped), os.path.realpath(path)))
+    # Before the dump, the script may look for its last backup.
+    stage.data_file = max(found_files, key=lambda file: file[0], default=(False, ""))[1]
 
 
 def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) -> None:
@@ -66,6 +70,7 @@ def learn_paths(stage: Stage, trace: Trace, work_directory: str, output: str) ->
     made = {one.path for one in trace.accesses if one.makes and not one.error}
     own = {one.path for one in trace.accesses if one.makes}  # The script has at least tried to make these.
     skipped = (work_directory, *(str(mount["target"]) for mount in stage.mounts), *filter(None, [stage.data_file]))
+    add(stage.folders, sorted(path for path in made if NUMBERED_DISK.fullmatch(path) and os.path.isdir(path)))
     before = repr([stage.folders, stage.files, stage.links])
     for process in trace.processes:
         if process.program in ("scp", "rsync") and (remote := re.match(r"[^/]*:(/.*)", "".join(process.arguments[-1:]))):

@@ -72,17 +72,17 @@ def _spelt(options: list[str]) -> str:
 
 def _hidden_failure(calls: Calls, failure: Failure) -> Mistake:
     call = calls.struck(failure)
-    if failure.facts.get("program_status") == "0" and call.program and not call.restores:
+    if failure.has_program_succeeded and call.program and not call.restores:
         writes_one_file = failure.is_of_write and re.fullmatch("(mysql|mariadb-)dump", call.program) and len(call.written) == 1
         return Mistake(call, f"{call.program} itself hides its failure.", f"{failure.fault}, it exited with 0, and {failure.outcome()}",
                        THROUGH_CAT.format(call.program) if writes_one_file else "")
     programs = [one.program for one in calls.on_line_of(call)]
-    is_query = call.program in ("psql", "mysql", "mariadb") and all(dump.place != call.place for dump in calls.dumps())
+    is_query = re.fullmatch("psql|mysql|mariadb|.*-cli", call.program) and all(dump.place != call.place for dump in calls.dumps())
     what = ("restore" if call.restores else "query" if is_query else "dump" if any(map(clients.family_of, programs)) else
             "upload" if any(re.fullmatch(UPLOADS, program) for program in programs) else "step")
     if call.restores and call.program == "psql" and not failure.program and "ON_ERROR_STOP" not in source.code_of([call.file]):
         remedy = "psql goes on after errors. Add `-v ON_ERROR_STOP=1`."
-    elif call.line and source.is_shell_script(call.file) and failure.facts.get("program_status") != "0":
+    elif call.line and source.is_shell_script(call.file) and not failure.has_program_succeeded:
         remedy = _how_to_report(call)
     else:
         remedy = ""
@@ -95,9 +95,7 @@ def _test_exits(call: Call) -> bool:
     rest = [text for number, text in source.lines_of(call.file).items() if number >= call.line]
     opening = re.search(r"\bif\b|\{$", "\n".join(rest[:1] if "||" in rest[0] else rest[:3]), re.MULTILINE)
     branch = re.split(r"(?m)\bfi\b|^\s*\}", "\n".join(rest))[0] if opening else "\n".join(rest[:2])
-    functions = re.findall(r"(?ms)^(?:function +)?(\w+) *(?:\(\))?\s*\{(.*?)(?:^|; *)\}", source.code_of([call.file]))
-    bodies = [body for name, body in functions if re.search(rf"\b{name}\b", branch)]
-    return any(re.search(r"\bexit +[^0]", text) for text in (branch, *bodies))
+    return bool(re.search(r"\bexit +[^0]", source.with_functions(branch, call.file)))
 
 
 def _how_to_report(call: Call) -> str:
@@ -108,34 +106,39 @@ def _how_to_report(call: Call) -> str:
     line = re.sub(r"`[^`]*`|\$\([^()]*\)", lambda inner: inner[0] if re.search(program, inner[0]) else "", lines.get(call.line, ""))
     following = next((text for number, text in lines.items() if number > call.line), "")
     is_tested = re.search(r"^\s*(el)?if\b|\|\||\$\?|PIPESTATUS", line) or re.search(r"\$\?|PIPESTATUS", following)
-    has_errexit = re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code) or re.match(r"#!.* -\w*e", source.text_of(call.file))
     switches = re.findall(r"([-+])\w*o pipefail", "\n".join(text for number, text in lines.items() if number <= call.line))
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
-    ends_script = _test_exits(call) if is_tested else (has_errexit and "&&" not in line) or not following
+    ends_script = _test_exits(call) if is_tested else (source.has_errexit(call.file) and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
     if call.subshells > len(re.findall(r"[(`]", re.split(program, line)[0])):
-        then, ends_script = then + ". That ends only a subshell, so test its status too", False
+        then = f"{'mind that the failure' if ends_script else then + '. That'} ends only a subshell, so test its status too"
+        then += ", with `set -o pipefail`" * bool(not has_pipefail and re.search(r"\|&? *(tee|logger)\b", code))
+        ends_script = False
     ending = "." if ends_script else f", and {then}."
-    if re.match(r"\s*(for|local|export|declare|readonly|echo|done|mapfile)\b[^;]*([$<]\(|`)", line):
+    if source.LOSES_STATUS.match(line):
         return "The status of this substitution is lost. Assign it by itself, with `set -o pipefail`: `value=$(...) || exit 1`."
     if re.search(PIPE_IN_INNER_SHELL, line) and "pipefail" not in line:
         return "The inner shell has its own options. Run the pipe with `bash -o pipefail -c`" + ending
-    if re.search(r"PIPESTATUS\[\d\]", line + following):
+    tested = re.findall(r"PIPESTATUS\[(\d)\]", line + following)
+    if tested and str(len(re.findall(PIPE, re.split(program, line)[0]))) not in tested:
         return "That tests only one program of the pipe. Use `set -o pipefail`, test `$?`" + ending
-    if re.search(PIPE, line) and not has_pipefail:
+    if re.search(PIPE, line) and not has_pipefail and not tested:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
+    trap = source.with_functions("\n".join(re.findall(r"\btrap .* (?:EXIT|0)\b", code)), call.file)
+    if ends_script and re.search(r"\bexit 0", trap):
+        return "The trap for EXIT replaces the status. Leave out its `exit 0`."
     return f"The script goes on after the failure. {then[0].upper()}{then[1:]}."
 
 
 def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
     # No object is old enough for these in a rehearsal.
-    removals_in_s3 = [Call("", [], path, number) for path in stage.sources for number, line in source.lines_of(path).items()
-                      if re.search(r"\bs3 +rm\b|\bs3cmd\b.* (del|rm) |delete-object", line)]
+    removals_in_s3 = calls.in_text(r"\bs3 +rm\b|\bs3cmd\b.* (del|rm) |delete-object")
     by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch"),
               *calls.of(UPLOADS, "--min-age|--older-than"), *removals_in_s3]
     others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b")]
+    by_age.sort(key=lambda call: not any(copy.startswith(word) for copy in stage.restored for word in call.arguments[:1]))
     if any(copy.startswith("s3:") for copy in stage.restored):
         by_age.sort(key=lambda call: call.program == "find")
     has_one_name = any("*" not in copy for copy in stage.restored)
@@ -229,6 +232,9 @@ def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
         return Mistake(Calls(stage, restores=True).nowhere, "A backup that has succeeded does not restore.", failure.outcome())
     if "restore" in stage.given:
         return Mistake(calls.nowhere, "This script and the restore command do not bring the database back.", failure.outcome())
+    if failure.is_too_old and failure.night > 2 and len(deletions := calls.deletions_by_count()) == 1:
+        return Mistake(deletions[0], "The rotation deletes the newest backup.", f"after night {failure.night}, only older backups are left",
+                       "Choose the oldest ones by their times: `ls -t ... | tail -n +N`.")
     if failure.is_too_old:
         return Mistake(calls.nowhere, "A night succeeds without a new backup.", f"no new file matches {', '.join(stage.restored)}")
     if failure.night > 2:

@@ -8,6 +8,7 @@ import os
 import re
 
 from holdfast_stage import clients, layout, machine_needs, places, refusals, restore_script, server_needs, source
+from holdfast_stage.calls import ONLY_ASKS, Calls
 from holdfast_stage.rehearsed_run import Run
 from holdfast_stage.stage import OWN_DATABASES, Call, CannotTest, Stage, add
 from holdfast_stage.trace import Trace
@@ -67,7 +68,7 @@ def learn(stage: Stage, run: Run) -> None:
             refusals.check_night(stage, run, trace, has_backup)
             _note_writes(stage, run, trace)
             stage.why_no_crash = _why_no_crash(stage, run, trace)
-            _go_on(stage, run, files)
+            _go_on(stage, run, trace, files)
 
 
 def _machine_of(stage: Stage, with_server: bool = True) -> str:
@@ -106,13 +107,20 @@ def _note_writes(stage: Stage, run: Run, trace: Trace) -> None:
     stage.may_need_plain_folders |= bool(stage.moves) or any(file.startswith(gone) for file in run.backup_files)
 
 
-def _go_on(stage: Stage, run: Run, files: dict[str, int]) -> None:
+def _first_read_ns(stage: Stage, trace: Trace) -> int:
+    """Returns when the script has begun to take the data out of the database, or 0 if that is not known."""
+    reader = Calls(stage).reader()
+    begun = [one.time for one in trace.processes if one.program == reader.program and not ONLY_ASKS & set(one.arguments)]
+    return int(min(begun, default=0) * 1e9)
+
+
+def _go_on(stage: Stage, run: Run, trace: Trace, files: dict[str, int]) -> None:
     stage.good_messages.append(run.record("messages"))
     if stage.next != "SECOND_NIGHT":
         stage.next, stage.first_files = "SECOND_NIGHT", files
         return
     if "restore" not in stage.given:
-        restore_script.write(stage, files, run.work_directory)
+        restore_script.write(stage, files, _first_read_ns(stage, trace), run.work_directory)
     said = "\n".join([source.code_of(stage.sources), *(" ".join([call.program, *call.arguments]) for call in stage.calls)])
     # The long last night outlasts what `find` deletes by age.
     by_age = {int(days) for days in re.findall(r"-[mc]time \+(\d+)", said)}

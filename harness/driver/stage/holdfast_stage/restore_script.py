@@ -16,6 +16,7 @@ from holdfast_stage.names import CHANGING, pattern_of
 from holdfast_stage.stage import CannotTest, Stage, distinct
 
 BYTES_MIN = 1024  # No backup of the sample is smaller.
+COMPRESSORS = "gzip|pigz|[pl]?bzip2|xz|zstd|lz4"
 INCREMENTAL = r"(\S*backup|innobackupex) (.* )?--incremental|pg_basebackup (.* )?-i "
 
 HEAD = r"""#!/bin/bash
@@ -27,15 +28,21 @@ set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# newest FOLDER PATTERN OPEN: sets $backup to the newest file for which the function OPEN succeeds. That makes $it the file's content.
+# files FOLDER PATTERN OPEN [DAYS]: lists backups whose data is so many days older than their files.
+files() {
+  [ -d "$1" ] || return 0
+  find "$1/" -type f -path "$1/$2" -newermt "@${NOT_BEFORE:-0}" -printf "%T@ $3 %p\n" |
+    awk -v end="${NOT_AFTER:-9e9}" -v days="${4:-0}" '{ time = $1 - days * 86400; printf "%d %.6f %s\n", (time > end + 0), time, $0 }' || :
+}
+
+# newest NAME: reads such lists, and sets $backup to the newest file whose function OPEN succeeds. That makes $it the file's content.
 newest() {
-  while IFS= read -r -u 3 backup; do
+  while read -r -u 3 _ _ _ open backup; do
     it=$backup
-    if "$3"; then echo "restoring $backup"; return; fi
+    if "$open"; then echo "restoring $backup"; return; fi
     echo "$backup is incomplete or damaged" >&2
-  done 3< <(find "$1/" -type f -path "$1/$2" -newermt "@${NOT_BEFORE:-0}" -printf '%T@ %p\n' |
-    awk -v end="${NOT_AFTER:-9e9}" '{ print ($1 > end + 0), $0 }' | sort -k1,1n -k2,2gr | cut -d' ' -f3-)
-  echo "error: no complete backup matches $1/$2" >&2
+  done 3< <(sort -k1,1n -k2,2gr)
+  echo "error: no complete backup matches $1" >&2
   return 1
 }
 """
@@ -94,6 +101,8 @@ class Copy(NamedTuple):
     content: Content
     changed_ns: int
     is_remote: bool
+    is_rotated: bool = False  # It has the backup of the night before.
+    days_late: int = 0  # The time of its file is so much later than that night.
 
 
 def _kept_words(stage: Stage) -> list[str]:
@@ -121,7 +130,7 @@ def _place_of(stage: Stage, path: str, work_directory: str) -> tuple[str, str]:
     return shlex.quote(os.path.join(base or "/", fixed).rstrip("/") or "/."), pattern[len(fixed):].lstrip("/")
 
 
-def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Copy]:
+def _copies(stage: Stage, files: dict[str, int], read_ns: int, work_directory: str) -> list[Copy]:
     """Returns what the second night has written, the best first: a copy on another machine is the one that counts in the end."""
     targets = [word for call in stage.calls if call.program in ("scp", "rsync") for word in call.arguments[-1:] if ":/" in word]
     piped = re.findall(r"cat *> *['\"]?(/[^\s'\"]+)",
@@ -133,10 +142,12 @@ def _copies(stage: Stage, files: dict[str, int], work_directory: str) -> list[Co
     old = [] if any(path in stage.backup_files or path.startswith(remote) for path in new) else list(files)
     copies: list[Copy] = []
     with tempfile.TemporaryDirectory(dir=work_directory + "/stage") as scratch:
-        # A file of the first night may have been moved or copied. A script that writes nothing new still has its first backup.
-        for paths in ([path for path in new if os.stat(path).st_mtime_ns > first_end], new, old):
+        # A script that writes nothing new still has its first backup.
+        for paths in (new, old):
             for path in [] if copies else paths:
-                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote))
+                written = os.stat(path).st_mtime_ns
+                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote),
+                                written <= first_end or files[path] < read_ns, int(first_end < written and files[path] < read_ns))
                            for content in contents_of(Path(path), scratch)]
     return sorted(copies, reverse=True, key=lambda one: (
         one.content.format != "damaged", one.content.has_rows, one.content.has_schema, one.is_remote,
@@ -159,10 +170,21 @@ def _chosen(stage: Stage, copies: list[Copy]) -> list[Copy]:
     return chosen if len(wanted) < len(stage.databases) else []
 
 
-def _lines(stage: Stage, number: int, copy: Copy) -> str:
+def _other_places(stage: Stage, copy: Copy, copies: list[Copy]) -> list[Copy]:
+    """Returns where a person would also look: where the next night moves the backup, and where it stays if its compression fails."""
     content = copy.content
-    kept = _kept_words(stage)
-    steps = [shlex.join((name, pattern_of(words[0], kept)) if name == "member" else (name, *words)) for name, *words in content.steps]
+    others = [one for one in copies if one.is_rotated and not copy.is_rotated and one.is_remote == copy.is_remote
+              and one.content._replace(steps=content.steps) == content and one[:2] != copy[:2]]
+    plain = re.fullmatch(r"(.*[^*])\.(gz|zst|xz|bz2|lz4)", copy.pattern)
+    packed = [os.path.basename(word) for call in stage.calls if re.fullmatch(COMPRESSORS, call.program) for word in call.arguments]
+    if plain and content.steps and content.steps[0][0] == "through" and fnmatch.filter(packed, os.path.basename(plain[1])):
+        others.append(copy._replace(pattern=plain[1], content=content._replace(steps=content.steps[1:])))
+    return others
+
+
+def _lines(stage: Stage, number: int, places: list[Copy]) -> str:
+    """The places have the same content, perhaps in other layers."""
+    content = places[0].content
     database = shlex.quote(stage.databases[min(content.databases or [0])])
     is_of_server = content.creates_database or content.format == "pg_dumpall"
     is_one_folder = content.format == "mongo-folder" and not content.has_oplog
@@ -172,8 +194,13 @@ def _lines(stage: Stage, number: int, copy: Copy) -> str:
              "options": " --oplogReplay" * content.has_oplog + " --gzip" * content.is_gzipped + f" --db={database}" * is_one_folder,
              "dump": "${it%/*}" if is_one_folder else "${it%/*/*}"}
     check, load = (Template(text).substitute(words) for text in (CHECKS.get(content.format, ""), LOADS[content.format]))
-    return (f"\nopen_{number}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
-            f"newest {copy.folder} {shlex.quote(copy.pattern)} open_{number}\n{load}\n")
+    kept = _kept_words(stage)
+    functions, lists = "", ""
+    for position, one in enumerate(places, 1):
+        steps = [shlex.join((name, pattern_of(rest[0], kept)) if name == "member" else (name, *rest)) for name, *rest in one.content.steps]
+        functions += f"open_{number}_{position}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
+        lists += f"  files {one.folder} {shlex.quote(one.pattern)} open_{number}_{position}{' 1' * one.days_late * (position > 1)}\n"
+    return f"\n{functions}newest {shlex.quote(_shown(places[0]))} < <(\n{lists})\n{load}\n"
 
 
 def _shown(copy: Copy) -> str:
@@ -182,11 +209,14 @@ def _shown(copy: Copy) -> str:
     return f"{folder}/{os.path.dirname(copy.pattern) if is_folder else copy.pattern}".removeprefix(os.getcwd() + "/")
 
 
-def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
-    """`files` are those that two nights have left, with the times of their last changes."""
+def write(stage: Stage, files: dict[str, int], read_ns: int, work_directory: str) -> None:
+    """`files` are those that two nights have left, with the times of their last changes. The second night has begun to read the
+    database at `read_ns`."""
     if any(re.match(INCREMENTAL, " ".join([call.program, *call.arguments])) for call in stage.calls):
         raise CannotTest("the backups are incremental; give the command that restores them with --restore")
-    copies = _copies(stage, files, work_directory)
+    every_copy = _copies(stage, files, read_ns, work_directory)
+    # `cp -p` gives even a new backup an old time.
+    copies = [one for one in every_copy if not one.is_rotated] or every_copy
     chosen = _chosen(stage, copies)
     if not chosen:
         largest = max(files, key=lambda path: (files[path] != stage.first_files.get(path), os.path.getsize(path)))
@@ -198,8 +228,9 @@ def write(stage: Stage, files: dict[str, int], work_directory: str) -> None:
     stage.restored = distinct(map(_shown, chosen))
     with_data = distinct(_shown(copy) for copy in copies if copy.content.databases != frozenset())
     stage.not_restored = [one for one in with_data if one not in stage.restored]
-    functions = [FUNCTIONS[name] + "\n" for name in distinct(step[0] for copy in chosen for step in copy.content.steps)]
+    places = [[copy, *_other_places(stage, copy, every_copy)] for copy in chosen]
+    functions = [FUNCTIONS[name] + "\n" for name in distinct(step[0] for some in places for one in some for step in one.content.steps)]
     if any("$BUCKETS" in copy.folder for copy in chosen):
         functions.append(': "${BUCKETS:?must name a folder with a copy of each bucket, such as: aws s3 sync s3://NAME FOLDER/NAME}"\n')
     stage.restore_script = "".join([HEAD.replace("{script}", stage.shown(os.path.basename(stage.script))), *functions,
-                                    *(_lines(stage, number, copy) for number, copy in enumerate(chosen, 1))])
+                                    *(_lines(stage, number, some) for number, some in enumerate(places, 1))])

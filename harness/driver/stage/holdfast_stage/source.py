@@ -15,6 +15,7 @@ COMMANDS: dict[str, str] = {}
 BEFORE_COMMAND = re.compile(r"^\s*(?:(?:if|elif|then|else|do|while|until|!|\{|exec|env|nice|time|sudo(?: -u \S+)?|\w+=\S*)\s+)*")
 ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
+LOSES_STATUS = re.compile(r"\s*((for|local|export|declare|readonly|echo|done|mapfile)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
 ASSIGNMENT = re.compile(
     r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
@@ -55,6 +56,10 @@ def is_shell_script(path: str) -> bool:
     first = text_of(path).partition("\n")[0]
     return bool(re.search(rf"\b({'|'.join(SHELLS)})\b", first) if first.startswith("#!") else
                 text_of(path) and not path.endswith((".py", ".pl", ".rb", ".php", ".js", ".yaml", ".yml")))
+
+
+def has_errexit(path: str) -> bool:
+    return bool(re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code_of([path])) or re.match(r"#!.* -\w*e", text_of(path)))
 
 
 def commands_in(line: str) -> list[list[str]]:
@@ -105,6 +110,12 @@ def pattern_of(program: str, code: str) -> str:
     holders = [name for name, value in assignments(code).items() if re.search(word, value) and (
         not re.match(r"\$\(|`", value) or re.search("which|command -v", value))]
     return "|".join([word, *(rf"\$\{{?{name}\b" for name in holders)])
+
+
+def with_functions(text: str, path: str) -> str:
+    """Returns the text, and the bodies of the file's functions that it names."""
+    functions = re.findall(r"(?ms)^(?:function +)?(\w+) *(?:\(\))?\s*\{(.*?)(?:^|; *)\}", code_of([path]))
+    return "\n".join([text, *(body for name, body in functions if re.search(rf"\b{name}\b", text))])
 
 
 def is_sourced(name: str, code: str) -> bool:

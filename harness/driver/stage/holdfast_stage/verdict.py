@@ -6,6 +6,7 @@ import re
 from typing import Any
 
 from holdfast_stage import places, source
+from holdfast_stage.calls import Calls
 from holdfast_stage.failure import Failure
 from holdfast_stage.layout import STAND_INS
 from holdfast_stage.mistakes import Mistake, mistake_of
@@ -15,6 +16,8 @@ SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mo
            "sqlite": "SQLite"}
 LINE_CHARACTERS_MAX = 400
 WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
+REFUSED_NIGHT = re.compile(r"no backup was made.*? and printed: (.*) \(\d+ times\)")
+ASKS_FOR_DAY = r"""%[-_]?[aAuw]|[+"']%[-_]?[dej]["')` ]"""
 PREPARING = ("mkdir", "touch", "mktemp")
 WARNINGS_MAX = 2
 MISSED_SHARE_MAX = 0.1  # of the entries, if there is to be a pass
@@ -40,7 +43,8 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
     has_missed = entries["not_struck"] > entries["entries"] * MISSED_SHARE_MAX
     is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and not has_missed
     is_finished &= bool(mistakes) or campaign["verdict"] == "PASS"
-    warnings = [note for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
+    warnings = [REFUSED_NIGHT.sub(r"warning: a night that no fault has struck fails: \1", note)
+                for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
     # One backup alone has no report, which would have the other notes.
     notes = [_sentence(note) for note in (warnings if campaign["started"] else campaign["notes"]) if "$HOLDFAST_BACKUP" not in note]
     if not mistakes and not is_finished:
@@ -54,7 +58,10 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
 
 def _certain(stage: Stage, failures: list[Failure]) -> list[Failure]:
     """The restore script knows the names of the two rehearsed nights. On other days the script may rest, or use other names."""
-    doubtful = [one for one in failures if stage.restore_script and one.is_too_old and not one.failed_nights and one.night > 2]
+    calls = Calls(stage)
+    if not stage.restore_script or (calls.deletions_by_count() and not calls.in_text(ASKS_FOR_DAY)):
+        return failures
+    doubtful = [one for one in failures if one.is_too_old and not one.failed_nights and one.night > 2]
     if doubtful and doubtful == failures:
         raise CannotTest(f"in night {doubtful[0].night}, {os.path.basename(stage.script)} exits with 0 and writes nothing that matches "
                          f"{_some(stage.restored)}; if that backup has another name, give a command that finds it with --restore")
@@ -66,8 +73,9 @@ def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mista
     failures.sort(key=lambda one: (one.failed_nights, "killed" not in one.fault, "dump" not in one.program, one.fault, one.code))
     found: dict[object, tuple[str, Mistake]] = {}
     for failure in failures:
-        # What one failed night spoils, many do too.
-        if failure.failed_nights <= 1 or all(code != failure.code for code, _ in found.values()):
+        # What one failed night spoils, many do too, and what is wrong anyway is also wrong in the night after one.
+        may_repeat = failure.failed_nights > 1 or (failure.failed_nights and not failure.fault)
+        if not may_repeat or all(code != failure.code for code, _ in found.values()):
             mistake = mistake_of(stage, failure)
             found.setdefault((mistake.call.place, mistake.title), (failure.code, mistake))
     located = {(code, one.call.restores) for code, one in found.values() if one.call.line}
