@@ -266,6 +266,11 @@ class Rotation(InFolder):
         self.find(3, "Failed nights delete the last good backup.", "only after")
         self.mend((deletion, ""), ("rm ", deletion + "rm "))
 
+    def test_empty_backups_push_the_good_ones_out(self) -> None:
+        self.write(f'touch {DATED}.db; {SQLITE} ".backup {DATED}.db"', 'for old in $(ls /srv/saved/*.db | head -n -4); do rm "$old"; done')
+        self.find(3, "Failed nights delete the last good backup.", "only after")
+        self.mend(('.db"', '.db" || exit 1'))
+
     def test_the_names_are_sorted_the_wrong_way(self) -> None:
         self.write(f'{SQLITE} ".backup /srv/new" && mv /srv/new {DATED}.db || exit', "ls /srv/saved/* | tail -n +15 | xargs -r rm")
         self.find(3, "The rotation deletes the newest backup.", "ls -t")
@@ -281,6 +286,11 @@ class Uploads(InFolder):
                 self.write("f=/tmp/$(date +%F).db", f'{SQLITE} ".backup $f" || exit 1', upload, "rm $f")
                 self.find(4, "A failed upload is reported as a success.", "|| exit 1")
                 self.mend((upload, upload + " || exit 1"))
+
+    def test_the_marker_of_a_folder_does_not_block_uploads(self) -> None:
+        need_abilities(str(HOLDFAST), "scripts that upload to S3")
+        self.write("set -e; aws s3api put-object --bucket saved --key all/", "aws s3 cp /srv/notes/notes.db s3://saved/all/")
+        self.find(3, "The files of a running database are copied.", ".backup", "--database=/srv/notes/notes.db")
 
     def test_old_copies_are_deleted_while_the_uploads_fail(self) -> None:
         need_abilities(str(HOLDFAST), "scripts that upload to S3")
@@ -329,6 +339,10 @@ class Postgres(InFolder):
                 self.write(f"su - postgres -c 'pg_dump {words} shop' >{DATED}")
                 self.find(2, title, f"Leave out `{option}`")
                 self.mend((words, ""))
+
+    def test_the_roles_are_restored_from_their_own_file(self) -> None:
+        self.write("set -e", f"pg_dumpall -g >{DATED}.roles", f"pg_dump -C shop | gzip >{DATED}.gz")
+        self.assertIn("of /srv/saved/*.roles, /srv/saved/*.gz", self.find(4, HIDDEN_DUMP, "pipefail"))
 
     def test_a_loop_that_skips_a_database(self) -> None:
         self.write("""for db in $(psql -Atc "SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" | head -n -1); do""",

@@ -43,7 +43,8 @@ class Clients(InFolder):
     def test_names_are_found_in_every_usual_spelling(self) -> None:
         for line in ("pg_dump -vFc -h far -Ume -f out shop", "pg_dump --host far --username=me --dbname shop",
                      "psql postgres://me:pw@far/shop", "mysqldump -h far -ume -p --compress shop orders",
-                     "mariadb-dump --host=far --user me -B shop", "mongodump -h=rs/far -u me -d shop"):
+                     "mariadb-dump --host=far --user me -B shop", "mongodump -h=rs/far -u me -d shop",
+                     "mariabackup --backup --host=far --user=me --databases shop"):
             program, *arguments = line.split()
             trace = Trace(str(self.folder / "trace"))
             trace.processes = [Process(0, program, arguments)]
@@ -86,6 +87,11 @@ class Remedies(InFolder):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", f"[ ${{PIPESTATUS[{position}]}} = 0 ] || echo failed",
                                     kind="KILL", fault="pg_dump was killed")
             self.assertEqual("pipefail" in remedy, position == 1)
+
+    def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
+        for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):
+            remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", "s=$?", use, kind="KILL", fault="pg_dump was killed")
+            self.assertIn(advice, remedy)
 
     def test_an_exclusion_is_blamed_only_for_its_own_table(self) -> None:
         for table, remedy in (("visits", "Leave out `-T`."), ("orders", "")):

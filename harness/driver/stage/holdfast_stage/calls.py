@@ -42,7 +42,7 @@ class Calls:
                 if re.search(pattern, line)]
 
     def deletions_by_count(self) -> list[Call]:
-        return self.in_text(r"\b(ls|find)\b.*\| *(tail (-n ?)?.?\+|head -n ?.?-)")
+        return self.in_text(r"\b(lsf?|find)\b.*\| *(tail (-n ?)?.?\+|head -n ?.?-)")
 
     def on_line_of(self, call: Call) -> list[Call]:
         return [one for one in self.all if call.line and one.place == call.place] or [call]

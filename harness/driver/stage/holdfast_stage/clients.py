@@ -117,6 +117,8 @@ def _of_mariadb(process: Process, options: dict[str, str], words: list[str], tra
     if DUMPS.fullmatch(process.program):
         databases = words if {"B", "databases", "database"} & set(options) else words[:1]
         takes_all = "A" in options or "all-databases" in options
+    elif "backup" in process.program and "databases" in options:
+        databases, takes_all = [name.partition(".")[0] for name in (options["databases"] or " ".join(words)).split()], False
     else:
         databases = [_first(options, "D"), *words[:process.program in ("mysql", "mariadb", "mysqlcheck")]]
         takes_all = "backup" in process.program
@@ -156,7 +158,7 @@ def requests_of(family: str, trace: Trace) -> list[Request]:
         request = (_of_postgres(process, options, words) if family == "postgres" else
                    _of_mariadb(process, options, words, trace) if family == "mariadb" else
                    _of_mongodb(process, options, words) if family == "mongodb" else _of_redis(process, options, trace))
-        request.dumps = DUMPS.fullmatch(process.program) is not None
+        request.dumps = DUMPS.fullmatch(process.program) is not None or {"backup", "databases"} <= set(options)
         request.databases = list(filter(is_name, request.databases))
         requests.append(request)
     return requests

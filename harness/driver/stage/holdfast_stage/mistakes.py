@@ -105,6 +105,11 @@ def _how_to_report(call: Call) -> str:
     # A pipe that only makes an argument is not the call's own.
     line = re.sub(r"`[^`]*`|\$\([^()]*\)", lambda inner: inner[0] if re.search(program, inner[0]) else "", lines.get(call.line, ""))
     following = next((text for number, text in lines.items() if number > call.line), "")
+    if re.match(r"\s*(function +)?\w+ *\(\) *\{", line):
+        return ""  # What follows this line would not belong to the function.
+    kept = re.match(r"\s*(?:local +)?(\w+)=", following)
+    if kept and not re.search(rf"((\[ |\(\().*|\b(test|case|exit|return)\W+)\b{kept[1]}\b", code):
+        following = ":"  # The status is kept, but never tested.
     is_tested = re.search(r"^\s*(el)?if\b|\|\||\$\?|PIPESTATUS", line) or re.search(r"\$\?|PIPESTATUS", following)
     switches = re.findall(r"([-+])\w*o pipefail", "\n".join(text for number, text in lines.items() if number <= call.line))
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
@@ -132,18 +137,24 @@ def _how_to_report(call: Call) -> str:
     return f"The script goes on after the failure. {then[0].upper()}{then[1:]}."
 
 
+def _names_restored_copy(stage: Stage, call: Call) -> bool:
+    if any(copy.startswith("s3:") for copy in stage.restored):
+        return bool(re.search(rf"\b({UPLOADS}|s3(api)?)\b", f"{call.program} {source.lines_of(call.file).get(call.line, '')}"))
+    return any(copy.startswith(word) for copy in stage.restored for word in call.arguments[:1])
+
+
 def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
     # No object is old enough for these in a rehearsal.
     removals_in_s3 = calls.in_text(r"\bs3 +rm\b|\bs3cmd\b.* (del|rm) |delete-object")
     by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch"),
               *calls.of(UPLOADS, "--min-age|--older-than"), *removals_in_s3]
     others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b")]
-    by_age.sort(key=lambda call: not any(copy.startswith(word) for copy in stage.restored for word in call.arguments[:1]))
-    if any(copy.startswith("s3:") for copy in stage.restored):
-        by_age.sort(key=lambda call: call.program == "find")
     has_one_name = any("*" not in copy for copy in stage.restored)
-    if failure.failed_nights > 1 and not has_one_name and (by_age or others or "incomplete" not in failure.outcome()):
-        return Mistake([*by_age, *others, calls.nowhere][0], "Failed nights delete the last good backup.",
+    # Without a year in the names, a night may overwrite the backup of the week before.
+    is_deleted = by_age or others or "incomplete" not in failure.outcome() or any("2023" in file for file in stage.backup_files)
+    if failure.failed_nights > 1 and not has_one_name and is_deleted:
+        deletion = max([*by_age, *calls.deletions_by_count(), *others, calls.nowhere], key=lambda call: _names_restored_copy(stage, call))
+        return Mistake(deletion, "Failed nights delete the last good backup.",
                        f"after a row of nights in which {failure.fault}, {failure.outcome()}", DELETE_LATER)
     title, cost = "A failed night spoils the last good backup.", f"{failure.fault}, and then {failure.outcome()}"
     reader = calls.reader()

@@ -8,7 +8,7 @@ import os
 import re
 
 from holdfast_stage import clients, layout, machine_needs, places, refusals, restore_script, server_needs, source
-from holdfast_stage.calls import ONLY_ASKS, Calls
+from holdfast_stage.calls import DUMPS, ONLY_ASKS, Calls
 from holdfast_stage.rehearsed_run import Run
 from holdfast_stage.stage import OWN_DATABASES, Call, CannotTest, Stage, add
 from holdfast_stage.trace import Trace
@@ -109,8 +109,8 @@ def _note_writes(stage: Stage, run: Run, trace: Trace) -> None:
 
 def _first_read_ns(stage: Stage, trace: Trace) -> int:
     """Returns when the script has begun to take the data out of the database, or 0 if that is not known."""
-    reader = Calls(stage).reader()
-    begun = [one.time for one in trace.processes if one.program == reader.program and not ONLY_ASKS & set(one.arguments)]
+    readers = f"{DUMPS}|{re.escape(Calls(stage).reader().program)}"
+    begun = [one.time for one in trace.processes if re.fullmatch(readers, one.program) and not ONLY_ASKS & set(one.arguments)]
     return int(min(begun, default=0) * 1e9)
 
 
