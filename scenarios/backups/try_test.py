@@ -217,6 +217,13 @@ class RemediesOfShells(InFolder):
         self.write("save() {", f"  cp /srv/notes/notes.db {DATED}.db", "}", name="save.sh")
         self.assertRegex(self.call(1, "try", "nice", "bash", "backup.sh"), "(?s)backup.sh: 1 mistake.*save.sh:3  The files of a running")
 
+    def test_a_template_does_not_undo_the_variables(self) -> None:
+        self.write(". /etc/notes/backup.conf || exit", "mkdir -p /var/tmp/copy; cp ${NOTES:?} /var/tmp/copy/",
+                   f'sqlite3 /var/tmp/copy/notes.db ".backup {DATED}.db"')
+        (self.folder / "backup.conf").write_text("NOTES=")
+        (self.folder / "env").write_text("NOTES=/srv/notes/notes.db")
+        self.assertIn(", /srv/notes/notes.db, in WAL mode", self.call(1, "try", "--env-file=env", "backup.sh"))
+
     def test_an_increment_is_not_taken_for_a_night_without_a_backup(self) -> None:
         self.write(f'if [ $(date +%u) = 2 ]; then {SQLITE} ".backup {DATED}.db"; else {SQLITE} .dump | base64 >{DATED}.delta; fi')
         self.assertRegex(self.call(2, "try", "backup.sh"), "delta, which may be encrypted or incremental")
@@ -253,7 +260,7 @@ class Rotation(InFolder):
         for keep in ("mv notes notes.old", "{ tar -cf new notes && mv new before.tar && rm notes; }"):
             with self.subTest(keep):
                 self.write("cd /srv/saved || exit", f"[ ! -e notes ] || {keep} || exit",
-                           f'rm -f new*; {SQLITE} ".backup new" && mv new notes')
+                           f'rm -f new*; {SQLITE} ".backup new" && mv new notes && sha256sum notes >notes.sha256')
                 self.call(0, "try", "backup.sh")
 
     def test_a_dump_whose_compression_fails_is_still_a_backup(self) -> None:

@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 
 from holdfast_stage import clients, restore_script, source
+from holdfast_stage.calls import Calls
 from holdfast_stage.failure import Failure
 from holdfast_stage.first_stage import read_variables
 from holdfast_stage.formats import contents_of
@@ -61,6 +62,11 @@ class Lines(InFolder):
     def test_the_commands_of_a_line_are_told_apart(self) -> None:
         self.assertEqual(source.commands_in("if A=1 sudo -u me pg_dump 'a|b' 2>&1 | gzip; then rm $(ls)"),
                          [["pg_dump", "a|b", "2>&1"], ["gzip"], ["rm", "$"], ["ls"]])
+
+    def test_only_a_deletion_at_the_wrong_end_is_blamed(self) -> None:
+        script = self.file("a.sh", b"ls -1t | tail -n +8\nls | head -n -7\nfind . -type f | sort -rn | tail -n +8\nls -tr | head -n -7\n"
+                                   b"ls | tail -n +8\nls -t | head -n -7\n")
+        self.assertEqual([call.line for call in Calls(Stage(sources=[script])).deletions_of_newest()], [5, 6])
 
     def test_of_two_equal_lines_neither_is_named(self) -> None:
         script = self.file("a.sh", b"gzip $a\ngzip $b\n")

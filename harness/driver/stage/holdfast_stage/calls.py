@@ -44,6 +44,15 @@ class Calls:
     def deletions_by_count(self) -> list[Call]:
         return self.in_text(r"\b(lsf?|find)\b.*\| *(tail (-n ?)?.?\+|head -n ?.?-)")
 
+    def deletions_of_newest(self) -> list[Call]:
+        """Returns the deletions by count that take the wrong end of their list."""
+        def is_wrong(line: str) -> bool:
+            flags = "".join(re.findall(r" -(\w+)", "".join(re.findall(r"\b(?:ls|sort)\b[^|]*", line)[-1:])))
+            is_newest_first = ("r" in flags or "--reverse" in line) != ("t" in flags and "sort" not in line)
+            return is_newest_first != bool(re.search(r"\| *tail", line))
+
+        return [call for call in self.deletions_by_count() if is_wrong(source.lines_of(call.file)[call.line])]
+
     def on_line_of(self, call: Call) -> list[Call]:
         return [one for one in self.all if call.line and one.place == call.place] or [call]
 

@@ -55,7 +55,7 @@ def learn_data(stage: Stage, trace: Trace, work_directory: str) -> None:
                      if not word.startswith("-") and before.lstrip("-") not in ("cmd", "init", "separator")]
             path = os.path.join(process.folder, re.sub(r"^file:|\?.*", "", words[0])) if words and words[0] not in ("", ":memory:") else ""
         elif one.makes or path == _target_of_copy(process):
-            made.add(path)
+            made.update([path, *(f"{path}/{os.path.basename(word)}" for word in process.arguments[:-1] if process.program in COPIES)])
         elif not layout.DATA_FILE.search(path) or re.search(r"(?i)/backups?/|backup[^/]*(/[^/]*)?$", path.removeprefix(os.getcwd())):
             continue
         if path and path not in made and not DATED.search(path.removeprefix(os.getcwd())) and not path.startswith(work_directory):
@@ -134,16 +134,25 @@ def _own_file(stage: Stage, path: str) -> str:
                  and (source.SETTINGS.search(file) or source.is_script(file))), "")
 
 
+def _sets_given_variable(stage: Stage, path: str) -> bool:
+    """Such a file may be only a template, and must not undo --env-file."""
+    return any(re.search(rf"(?m)^(export +)?{variable}=[^$\n]*$", source.text_of(path)) for variable in stage.environment)
+
+
 def _provide(stage: Stage, access: Access) -> None:
     path, name = access.path, os.path.basename(access.path)
     code = source.code_of(stage.sources)
-    if own_file := _own_file(stage, path):
+    own_file = _own_file(stage, path)
+    variables = "".join(f"{variable}={shlex.quote(value)}\n" for variable, value in stage.environment.items())
+    if own_file and _sets_given_variable(stage, own_file) and source.is_sourced(name, code):
+        stage.files[path] = f"{source.text_of(own_file)}\n{variables}"
+    elif own_file:
         stage.links[path] = own_file
         add(stage.sources, [own_file] * (stage.next != "RESTORE"))
     elif source.is_sourced(name, code) or ".env" in name:
         # Only the user knows which variables it sets.
         if stage.environment:
-            stage.files[path] = "".join(f"{variable}={shlex.quote(value)}\n" for variable, value in stage.environment.items())
+            stage.files[path] = variables
     elif _is_among_programs(access) or access.call == "execve" or path in stage.program_paths:
         add(stage.program_paths, [path] if installed.find(name) or clients.family_of(name) else [])
     elif name.endswith(".cnf") or any(word.startswith("--defaults") and word.endswith(name) for word in access.process.arguments):

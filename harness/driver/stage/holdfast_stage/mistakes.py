@@ -243,7 +243,7 @@ def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
         return Mistake(Calls(stage, restores=True).nowhere, "A backup that has succeeded does not restore.", failure.outcome())
     if "restore" in stage.given:
         return Mistake(calls.nowhere, "This script and the restore command do not bring the database back.", failure.outcome())
-    if failure.is_too_old and failure.night > 2 and len(deletions := calls.deletions_by_count()) == 1:
+    if failure.is_too_old and failure.night > 2 and len(deletions := calls.deletions_of_newest()) == 1:
         return Mistake(deletions[0], "The rotation deletes the newest backup.", f"after night {failure.night}, only older backups are left",
                        "Choose the oldest ones by their times: `ls -t ... | tail -n +N`.")
     if failure.is_too_old:

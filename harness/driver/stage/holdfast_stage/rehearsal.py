@@ -109,8 +109,10 @@ def _note_writes(stage: Stage, run: Run, trace: Trace) -> None:
 
 def _first_read_ns(stage: Stage, trace: Trace) -> int:
     """Returns when the script has begun to take the data out of the database, or 0 if that is not known."""
-    readers = f"{DUMPS}|{re.escape(Calls(stage).reader().program)}"
+    readers = "|".join([DUMPS, *(re.escape(call.program) for call in Calls(stage).dumps())])
     begun = [one.time for one in trace.processes if re.fullmatch(readers, one.program) and not ONLY_ASKS & set(one.arguments)]
+    data = tuple(str(mount["target"]) for mount in stage.mounts)
+    begun = begun or [one.process.time for one in trace.accesses if one.call == "openat" and one.path.startswith(data)]
     return int(min(begun, default=0) * 1e9)
 
 

@@ -101,6 +101,7 @@ class Copy(NamedTuple):
     content: Content
     changed_ns: int
     is_remote: bool
+    name: str  # of the rehearsed file
     is_rotated: bool = False  # It has the backup of the night before.
     days_late: int = 0  # The time of its file is so much later than that night.
 
@@ -146,7 +147,7 @@ def _copies(stage: Stage, files: dict[str, int], read_ns: int, work_directory: s
         for paths in (new, old):
             for path in [] if copies else paths:
                 written = os.stat(path).st_mtime_ns
-                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote),
+                copies += [Copy(*_place_of(stage, path, work_directory), content, files[path], path.startswith(remote), Path(path).name,
                                 written <= first_end or files[path] < read_ns, int(first_end < written and files[path] < read_ns))
                            for content in contents_of(Path(path), scratch)]
     return sorted(copies, reverse=True, key=lambda one: (
@@ -170,10 +171,17 @@ def _chosen(stage: Stage, copies: list[Copy]) -> list[Copy]:
     return chosen if len(wanted) < len(stage.databases) else []
 
 
+def _narrowed(stage: Stage, copy: Copy) -> Copy:
+    """The first night has rotated nothing, so `old` in app.db.old seems to change. But app.db.* would also take a checksum."""
+    name = pattern_of(copy.name, _kept_words(stage))
+    numbered = name.replace("*", "[0-9]*")
+    return copy._replace(pattern=os.path.join(os.path.dirname(copy.pattern), numbered if fnmatch.fnmatch(copy.name, numbered) else name))
+
+
 def _other_places(stage: Stage, copy: Copy, copies: list[Copy]) -> list[Copy]:
     """Returns where a person would also look: where the next night moves the backup, and where it stays if its compression fails."""
     content = copy.content
-    others = [one for one in copies if one.is_rotated and not copy.is_rotated and one.is_remote == copy.is_remote
+    others = [_narrowed(stage, one) for one in copies if one.is_rotated and not copy.is_rotated and one.is_remote == copy.is_remote
               and one.content._replace(steps=content.steps) == content and one[:2] != copy[:2]]
     plain = re.fullmatch(r"(.*[^*])\.(gz|zst|xz|bz2|lz4)", copy.pattern)
     packed = [os.path.basename(word) for call in stage.calls if re.fullmatch(COMPRESSORS, call.program) for word in call.arguments]

@@ -17,7 +17,6 @@ SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mo
 LINE_CHARACTERS_MAX = 400
 WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
 REFUSED_NIGHT = re.compile(r"no backup was made.*? and printed: (.*) \(\d+ times\)")
-ASKS_FOR_DAY = r"""%[-_]?[aAuw]|[+"']%[-_]?[dej]["')` ]"""
 PREPARING = ("mkdir", "touch", "mktemp")
 WARNINGS_MAX = 2
 MISSED_SHARE_MAX = 0.1  # of the entries, if there is to be a pass
@@ -58,8 +57,7 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
 
 def _certain(stage: Stage, failures: list[Failure]) -> list[Failure]:
     """The restore script knows the names of the two rehearsed nights. On other days the script may rest, or use other names."""
-    calls = Calls(stage)
-    if not stage.restore_script or (calls.deletions_by_count() and not calls.in_text(ASKS_FOR_DAY)):
+    if not stage.restore_script or Calls(stage).deletions_of_newest():
         return failures
     doubtful = [one for one in failures if one.is_too_old and not one.failed_nights and one.night > 2]
     if doubtful and doubtful == failures:
