@@ -106,7 +106,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
                            steps[static_cast<int>(step_)].SerializeAsString() == step.SerializeAsString();
   if (is_struck && !done->outcome.command.succeeded && comes_again && targets_.keeps_only_newest()) return;
   if (is_struck && !done->outcome.command.succeeded) RepairHelperFiles(*done->outcome.command.strike);
-  // What load has done to a backup would never be seen if the next one took its place.
+  // A backup under load is restored at once if the next backup would replace it.
   const bool may_be_missed = targets_.keeps_only_newest() && !drill.is_calm();
   const bool can_wait = !is_struck && done->outcome.command.succeeded && targets_.has_plain_restore() &&
                         drill.restore_fault() == Drill::NO_FAULT && !may_be_missed;
