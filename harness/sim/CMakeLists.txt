@@ -25,6 +25,7 @@ set(sim_sources
 set(sim_tests
   audit/catalogue_watch_test.cc
   audit/claims_test.cc
+  audit/stamp_watch_test.cc
   durable_promises_test.cc
   event_queue_test.cc
   sim_cluster_test.cc
@@ -43,6 +44,6 @@ holdfast_test(holdfast_sim_test SRCS ${sim_tests} DEPS holdfast_sim rapidcheck r
 
 # The auditor looks into the simulated nodes, and the cluster tells it what they do.
 holdfast_library(holdfast_audit
-  SRCS audit/auditor.cc audit/catalogue_watch.cc audit/claims.cc audit/debts.cc audit/tablet_logs.cc
-       audit/tour.cc audit/tour_client.cc audit/tour_refusals.cc
+  SRCS audit/auditor.cc audit/catalogue_watch.cc audit/claims.cc audit/debts.cc audit/stamp_watch.cc
+       audit/tablet_logs.cc audit/tour.cc audit/tour_client.cc audit/tour_refusals.cc
   DEPS holdfast_sim)

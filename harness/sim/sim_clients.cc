@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "harness/sim/audit/auditor.h"
 #include "sut/proto/service.pb.h"
 #include "sut/runtime/brief_message.h"
 #include "sut/runtime/envelope_checksum.h"
@@ -38,6 +39,7 @@ class SimClients::Client final : sut::Timers, sut::Transport {
     clients_->queue_->Schedule(clients_->queue_->now_us() + delay_us, {}, std::move(callback));
   }
   void Send(sut::NodeId to, sut::LogicalIdentity identity, std::string envelope) override {
+    clients_->auditor_->OnSent(envelope);
     clients_->network_->Send({address_, to}, identity, std::move(envelope));
   }
 
@@ -46,8 +48,13 @@ class SimClients::Client final : sut::Timers, sut::Transport {
   sut::Session session_;
 };
 
-SimClients::SimClients(Options options, const PlanIds& ids, EventQueue* queue, SimNetwork* network)
-    : options_(std::move(options)), ids_(ids), queue_(queue), network_(network), clock_(queue, 0, nullptr) {}
+SimClients::SimClients(Options options, const PlanIds& ids, EventQueue* queue, SimNetwork* network, Auditor* auditor)
+    : options_(std::move(options)),
+      ids_(ids),
+      queue_(queue),
+      network_(network),
+      auditor_(auditor),
+      clock_(queue, 0, nullptr) {}
 
 SimClients::~SimClients() = default;
 
@@ -70,7 +77,9 @@ void SimClients::Deliver(sut::NodeId to, const std::string& envelope) {
   const auto client = clients_.find(to.value);
   if (client == clients_.end()) return;
   sut::BriefMessage<sut::proto::Envelope> parsed;
-  if (sut::ChecksumHolds(envelope) && parsed->ParseFromString(envelope)) client->second->session().OnEnvelope(*parsed);
+  if (!sut::ChecksumHolds(envelope) || !parsed->ParseFromString(envelope)) return;
+  auditor_->OnReplied(parsed->reply());
+  client->second->session().OnEnvelope(*parsed);
 }
 
 }  // namespace holdfast::sim

@@ -23,6 +23,8 @@
 
 namespace holdfast::sim {
 
+class Auditor;
+
 // The session of the harness: boots tables, moves leaders. Its number is none that a plan can use.
 inline constexpr uint32_t kAdminSession = 0xFFFFFFFE;
 inline constexpr sut::NodeId kAdminAddress = {kFirstClientAddress};
@@ -35,8 +37,8 @@ class SimClients {
     int64_t retry_pause_us = 0;
     bool refusal_is_final = false;  // see sut::Session::Options
   };
-  // Queue and network outlive the clients.
-  SimClients(Options options, const PlanIds& ids, EventQueue* queue, SimNetwork* network);
+  // Queue, network and auditor are there as long as the clients run.
+  SimClients(Options options, const PlanIds& ids, EventQueue* queue, SimNetwork* network, Auditor* auditor);
   ~SimClients();
 
   // Made on first use.
@@ -55,6 +57,7 @@ class SimClients {
   const PlanIds ids_;
   EventQueue* const queue_;
   SimNetwork* const network_;
+  Auditor* const auditor_;
   SimClock clock_;
   std::map<uint32_t, std::unique_ptr<Client>> clients_;  // by address
 };

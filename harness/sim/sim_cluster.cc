@@ -84,7 +84,7 @@ SimCluster::SimCluster(const plan::Plan& plan, const sut::NodeOptions& node_opti
                 .straggler_us = static_cast<int64_t>(plan.world().straggler_us()),
                 .knows_kinds = NeedsMessageKinds(plan)},
                &queue_, this),
-      clients_(ClientOptions(plan, node_options), ids_, &queue_, &network_),
+      clients_(ClientOptions(plan, node_options), ids_, &queue_, &network_, &auditor_),
       groups_(plan_, ids_, &lines_, &nodes_),
       faults_(&nodes_, &network_),
       crashes_(&nodes_, &queue_),
@@ -180,6 +180,11 @@ void SimCluster::Deliver(sut::NodeId to, std::string envelope) {
   } else if (to.value >= 1 && to.value <= nodes_.size()) {
     nodes_[to.value - 1]->Receive(envelope);
   }
+}
+
+void SimCluster::DeliverFromClient(sut::NodeId to, std::string envelope) {
+  if (IsUp(to.value)) auditor_.OnArriving(node(to.value), envelope);
+  Deliver(to, std::move(envelope));
 }
 
 void SimCluster::DeliverDamaged(sut::NodeId to, std::string envelope) {

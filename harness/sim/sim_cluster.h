@@ -143,6 +143,7 @@ class SimCluster final : public IntreeCluster,
   void OnNodeFatal(SimNode& node, const std::string& reason) override;
   // --- NetworkSink
   void Deliver(sut::NodeId to, std::string envelope) override;
+  void DeliverFromClient(sut::NodeId to, std::string envelope) override;
   void DeliverDamaged(sut::NodeId to, std::string envelope) override;
 
   static NodeLife LifeOf(const SimNode& node) { return {node.id().value, node.incarnation()}; }

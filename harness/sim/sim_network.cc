@@ -209,7 +209,9 @@ void SimNetwork::Arrive(Link link, sut::LogicalIdentity identity, std::string en
   ++counters_.delivered;
   digest_ = sut::Mix({digest_, static_cast<uint64_t>(queue_->now_us()), uint64_t{link.from.value} << 32 | link.to.value,
                       identity.hash});
-  is_damaged ? sink_->DeliverDamaged(link.to, std::move(envelope)) : sink_->Deliver(link.to, std::move(envelope));
+  if (is_damaged) return sink_->DeliverDamaged(link.to, std::move(envelope));
+  if (link.from.value >= kFirstClientAddress) return sink_->DeliverFromClient(link.to, std::move(envelope));
+  sink_->Deliver(link.to, std::move(envelope));
 }
 
 }  // namespace holdfast::sim

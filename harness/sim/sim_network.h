@@ -58,6 +58,8 @@ class NetworkSink {
  public:
   virtual ~NetworkSink() = default;
   virtual void Deliver(sut::NodeId to, std::string envelope) = 0;
+  // A client has sent this message, and it is undamaged.
+  virtual void DeliverFromClient(sut::NodeId to, std::string envelope) { Deliver(to, std::move(envelope)); }
   // The network has changed bytes of this message.
   virtual void DeliverDamaged(sut::NodeId to, std::string envelope) { Deliver(to, std::move(envelope)); }
 };

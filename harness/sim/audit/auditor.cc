@@ -10,6 +10,7 @@
 #include "harness/sim/audit/tour.h"
 #include "harness/sim/sim_inspection.h"
 #include "sut/node/node.h"
+#include "sut/runtime/brief_message.h"
 
 namespace holdfast::sim {
 namespace {
@@ -48,6 +49,21 @@ void Auditor::Note(std::optional<check::Violation> violation) {
   result_.violation_us = cluster_->NowUs();
 }
 
+// --- Clients
+
+void Auditor::OnSent(const std::string& envelope) {
+  sut::BriefMessage<sut::proto::Envelope> parsed;
+  if (parsed->ParseFromString(envelope)) stamp_watch_.OnSent(parsed->request());
+}
+
+void Auditor::OnArriving(const SimNode& node, const std::string& envelope) {
+  sut::BriefMessage<sut::proto::Envelope> parsed;
+  if (!parsed->ParseFromString(envelope)) return;
+  const auto tablet = sut::IdFromBytes<sut::TabletId>(parsed->request().tablet());
+  if (const sut::Replica* replica = tablet.ok() ? HostedReplica(node, *tablet) : nullptr)
+    stamp_watch_.OnArrived({node.id(), node.incarnation()}, parsed->request(), replica->raft().status().last);
+}
+
 // --- Files
 
 void Auditor::OnBegun(const SimNode& node, const sut::ApplyObserver::Applied& applied) {
@@ -58,6 +74,7 @@ void Auditor::OnBegun(const SimNode& node, const sut::ApplyObserver::Applied& ap
 void Auditor::OnApplied(const SimNode& node, const sut::ApplyObserver::Applied& applied) {
   using Op = sut::proto::TabletSnapshotOp;
   logs_.OnEntry(applied);
+  Note(stamp_watch_.OnApplied({node.id(), node.incarnation()}, applied));
   is_catalogue_due_ |= applied.tablet == sut::kMasterTablet && applied.op.index > catalogue_index_;
   const auto begun = begun_.extract({node.id(), applied.tablet});
   const sut::Replica* replica = begun && begun.mapped() == applied.op ? HostedReplica(node, applied.tablet) : nullptr;

@@ -3,6 +3,7 @@
 // During the plan it only watches, and remembers the first broken promise:
 // - What the master says is true of the tablets (claims.h), and keeps its own rules (catalogue_watch.h).
 // - A replica that has made a snapshot or taken over a store has synced its files, also those that were placed by hand.
+// - Stamps follow what clients have seen (stamp_watch.h).
 // - No snapshot times out in a cluster that has been healthy for long enough.
 // Afterwards the cluster must finish its own work (debts.h), and some plans end with a tour of the API (tour.h).
 //
@@ -20,6 +21,7 @@
 #include "harness/cluster/cluster.h"
 #include "harness/cluster/replicas.h"
 #include "harness/sim/audit/catalogue_watch.h"
+#include "harness/sim/audit/stamp_watch.h"
 #include "harness/sim/audit/tablet_logs.h"
 #include "harness/sim/sim_groups.h"
 #include "sut/client/session.h"
@@ -39,6 +41,12 @@ class Auditor {
   void OnProbe(const SimNode& node, sut::Probe probe, sut::TabletId tablet);
   // An event of the node has ended.
   void OnEvent(const SimNode& node);
+
+  // --- What clients send and receive.
+  void OnSent(const std::string& envelope);
+  void OnArriving(const SimNode& node, const std::string& envelope);
+  void OnReplied(const sut::proto::Reply& reply) { Note(stamp_watch_.OnReplied(reply)); }
+
   // Keeps the violation, if it is the first one.
   void Note(std::optional<check::Violation> violation);
 
@@ -74,6 +82,7 @@ class Auditor {
   Cluster* const cluster_;
   TabletLogs logs_;
   CatalogueWatch catalogue_watch_;
+  StampWatch stamp_watch_{&logs_};
   std::map<std::pair<sut::NodeId, sut::TabletId>, sut::OpId> begun_;  // the last snapshot operation of each replica
   sut::Index catalogue_index_;                                        // of the newest catalogue
   bool is_catalogue_due_ = false;                                     // The running event has made a newer one.
