@@ -8,6 +8,7 @@
 #include "harness/plan/generate/draft.h"
 #include "harness/plan/generate/encounter_draft.h"
 #include "harness/plan/generate/fit_profile.h"
+#include "harness/plan/generate/handover_draft.h"
 #include "harness/plan/generate/rare_draft.h"
 #include "harness/plan/generate/relay_draft.h"
 #include "harness/plan/generate/round_draft.h"
@@ -173,6 +174,7 @@ GeneratedPlan GenerateWithThemes(uint64_t seed, const Profile& wanted, const Cap
   const bool has_unlucky_disks = system.deterministic && waits_for_probes && draft.faults().CanStrike("disk");
   if (has_unlucky_disks && draft.Chance(profile.unlucky_permille / 2)) AddUnluckyLots(&draft);
   if (has_unlucky_disks && draft.Chance(profile.unlucky_permille * 2 / 3)) AddUnluckyReads(&draft);
+  if (system.deterministic && waits_for_probes && draft.Chance(profile.unlucky_permille / 2)) AddHandovers(&draft);
   const bool is_calm = has_schedules && draft.shape().tablets_at_start() == 0 && draft.SideDraw(0x63616c6d) % 10 == 0;
   generated.plan = draft.Finish();
   if (is_calm) RemoveDisturbances(&generated.plan);
