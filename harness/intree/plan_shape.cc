@@ -2,6 +2,8 @@
 
 #include "harness/intree/plan_shape.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "harness/intree/capabilities.h"
 #include "harness/plan/placement.h"
@@ -59,6 +61,23 @@ std::vector<sut::NodeId> MasterMembers(const plan::Plan& plan) {
   return members;
 }
 
+namespace {
+
+// A clock never goes back, so one that was ahead stands still after its correction, and so do the node's time-outs.
+// Returns for how long at most.
+int64_t StandstillUsMax(const plan::Plan& plan) {
+  int64_t left_us = 0;
+  int64_t lead_us = 0;
+  for (auto step = plan.steps().rbegin(); step != plan.steps().rend(); ++step) {
+    const fault::Clock& clock = step->fault().clock();
+    lead_us = std::max(lead_us, clock.jump_us() + left_us * std::max(0, clock.drift_permille()) / 1000);
+    left_us += static_cast<int64_t>(step->gap_us());
+  }
+  return lead_us;
+}
+
+}  // namespace
+
 // A cluster whose constants are slow may need more time: several rounds of each time-out, and the time to ship every
 // store in chunks, on top of what a cluster with the default constants gets.
 int64_t RecoveryUsMaxOf(const plan::Plan& plan) {
@@ -76,7 +95,9 @@ int64_t RecoveryUsMaxOf(const plan::Plan& plan) {
   if (plan::HasSchedules(plan)) snapshots += kScheduledSnapshots;
   const int64_t bytes = (static_cast<int64_t>(plan.ByteSizeLong()) + kStoreBytes) * (snapshots + 1);
   const int64_t chunks = bytes / static_cast<int64_t>(options.install_chunk_bytes);
-  return kBaseUs + kRounds * rounds_us + options.snapshot_timeout_us + chunks * kChunkUs;
+  // The base has room for a minute of it. Stored findings replay with the deadlines that they had.
+  const int64_t standstill_us = std::max<int64_t>(0, StandstillUsMax(plan) - kBaseUs / 2);
+  return kBaseUs + standstill_us + kRounds * rounds_us + options.snapshot_timeout_us + chunks * kChunkUs;
 }
 
 sut::proto::TableInfo TableOf(const plan::Plan& plan, const PlanIds& ids, uint32_t table) {
