@@ -161,7 +161,7 @@ class SimCluster final : public IntreeCluster,
   ArmedCrashes crashes_;
   GroupWatch watch_;
   EdgeLog edges_{&ids_, &queue_};
-  Auditor auditor_{&plan_, &nodes_, this};
+  Auditor auditor_{&plan_, &ids_, &nodes_, this};
   bool is_observed_ = true;  // Until the audit, the observer and the watch hear what the nodes do.
   bool started_ = false;
   uint64_t first_event_ = 0;  // how many events Start took

@@ -39,6 +39,12 @@ class AuditTest(unittest.TestCase):
                 mutants = [one for one in self.hunt.mutants if one.file.endswith(file) and one.code == code]
                 self.assertIn(violation, [self.hunt.run(PLAN, [mutant]).failure for mutant in mutants])
 
+    def test_a_new_leader_must_not_let_a_read_overtake(self) -> None:
+        plan = PLAN.with_name("handover.plan")
+        mutants = [one for one in self.hunt.mutants if one.code == "state_.applied.term != state_.term()"]
+        self.assertEqual(self.hunt.run(plan, []).failure, "")
+        self.assertIn("stamps.read-overtakes", [self.hunt.run(plan, [mutant]).failure for mutant in mutants])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -84,5 +84,22 @@ TEST(EncounterTest, PlansHaveEveryKindOfUnluckyPlace) {
                                                      "unlucky-messages"));
 }
 
+TEST(EncounterTest, SomePlansHandTabletsOverToLeadersThatClientsWaitFor) {
+  const auto is_handover = [](const Step& call, const Step& move) {
+    return call.has_client() && call.when().probe() == "raft.leader.elected" && move.has_move() && !move.has_when() &&
+           move.gap_us() == 0 && move.move().tablet() == call.when().of().tablet();
+  };
+  Capabilities simulated = IntreeCapabilities();
+  simulated.deterministic = true;
+  int with_handover = 0;
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    const Plan plan = GeneratePlan(seed, *ProfileNamed("default"), simulated, {});
+    EXPECT_TRUE(Validate(plan, simulated, nullptr).ok()) << "seed " << seed;
+    if (std::adjacent_find(plan.steps().begin(), plan.steps().end(), is_handover) != plan.steps().end())
+      ++with_handover;
+  }
+  EXPECT_GE(with_handover, 5);
+}
+
 }  // namespace
 }  // namespace holdfast::plan

@@ -31,8 +31,8 @@ namespace holdfast::sim {
 class Auditor {
  public:
   // All of them outlive the auditor.
-  Auditor(const plan::Plan* plan, const SimGroups::Nodes* nodes, Cluster* cluster)
-      : plan_(*plan), nodes_(*nodes), cluster_(cluster) {}
+  Auditor(const plan::Plan* plan, const PlanIds* ids, const SimGroups::Nodes* nodes, Cluster* cluster)
+      : plan_(*plan), nodes_(*nodes), cluster_(cluster), stamp_watch_(ids, &logs_) {}
 
   // --- What nodes report; see SimNodeHost.
   void OnRecovered(sut::TabletId tablet, sut::ReplicaId replica) { logs_.OnOpened(tablet, replica); }
@@ -82,7 +82,7 @@ class Auditor {
   Cluster* const cluster_;
   TabletLogs logs_;
   CatalogueWatch catalogue_watch_;
-  StampWatch stamp_watch_{&logs_};
+  StampWatch stamp_watch_;
   std::map<std::pair<sut::NodeId, sut::TabletId>, sut::OpId> begun_;  // the last snapshot operation of each replica
   sut::Index catalogue_index_;                                        // of the newest catalogue
   bool is_catalogue_due_ = false;                                     // The running event has made a newer one.

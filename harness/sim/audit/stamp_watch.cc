@@ -7,6 +7,9 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "harness/check/inspection.h"
+#include "harness/sim/sim_clock.h"
 
 namespace holdfast::sim {
 namespace {
@@ -15,13 +18,18 @@ sut::RequestId RequestIdOf(const sut::proto::RequestId& id) {
   return {sut::IdFromBytes<sut::ClientId>(id.client()).value_or(sut::ClientId()), id.sequence()};
 }
 
+// Returns seconds as in the timeline, with the logical part behind them.
 std::string StampText(sut::HybridTime time) {
   constexpr uint64_t kMicrosecond = uint64_t{1} << sut::HybridClock::kLogicalBits;
-  return absl::StrCat(time.value / kMicrosecond, " us + ", time.value % kMicrosecond);
+  if (time.value == 0) return "no time";
+  const int64_t time_us = static_cast<int64_t>(time.value / kMicrosecond) - SimClock::kNodeEpochUs;
+  return absl::StrFormat("the time %.6f s + %d", static_cast<double>(time_us) / 1e6, time.value % kMicrosecond);
 }
 
-std::string EntryName(sut::TabletId tablet, sut::Index index) {
-  return absl::StrCat("entry ", index.value, " of tablet ", sut::Hex(tablet));
+std::string EntryName(const PlanIds& ids, sut::TabletId tablet, sut::Index index) {
+  const std::optional<uint32_t> object = ids.ObjectNumber(tablet);
+  return absl::StrCat("entry ", index.value, " of ",
+                      object ? check::ObjectText(*object) : "tablet " + sut::Hex(tablet));
 }
 
 // Returns whether the tablet is sure to have an open cut, or a snapshot that keeps history, after this entry.
@@ -69,7 +77,7 @@ std::optional<check::Violation> StampWatch::OnApplied(Process process, const sut
   if (seen == seen_before_.end() || applied.time > seen->second) return std::nullopt;
   return {{"stamps.before-cause",
            {},
-           {absl::StrCat(EntryName(applied.tablet, applied.op.index), " is stamped ", StampText(applied.time),
+           {absl::StrCat(EntryName(ids_, applied.tablet, applied.op.index), " has ", StampText(applied.time),
                          ", and its client had seen ", StampText(seen->second))}}};
 }
 
@@ -84,8 +92,8 @@ std::optional<check::Violation> StampWatch::OnReplied(const sut::proto::Reply& r
   if (const sut::HybridTime stamp = LatestStamp(arrival, index); time <= stamp) {
     return {{"stamps.reply-too-early",
              {},
-             {absl::StrCat("the reply has the time ", StampText(time), ", and the log up to ",
-                           EntryName(arrival.tablet, index), " has ", StampText(stamp))}}};
+             {absl::StrCat("the reply has ", StampText(time), ", and the log up to ",
+                           EntryName(ids_, arrival.tablet, index), " has ", StampText(stamp))}}};
   }
   // In another term, the entries that were on their way may have been cut off.
   const bool overtakes = (reply.has_get() || reply.has_scan()) && index < arrival.appended.index &&
@@ -93,7 +101,7 @@ std::optional<check::Violation> StampWatch::OnReplied(const sut::proto::Reply& r
   if (!overtakes || !KeepsMoments(logs_.Of(sut::Bytes(arrival.tablet)), index)) return std::nullopt;
   return {{"stamps.read-overtakes",
            {},
-           {absl::StrCat("it shows ", EntryName(arrival.tablet, index), ", whose leader had appended entry ",
+           {absl::StrCat("it shows ", EntryName(ids_, arrival.tablet, index), ", whose leader had appended entry ",
                          arrival.appended.index.value, " when the read arrived")}}};
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "harness/check/violation/violation.h"
+#include "harness/intree/plan_ids.h"
 #include "harness/sim/audit/tablet_logs.h"
 #include "sut/proto/service.pb.h"
 #include "sut/runtime/seams.h"
@@ -32,8 +33,8 @@ class StampWatch {
     friend auto operator<=>(const Process&, const Process&) = default;
   };
 
-  // The logs outlive the watch, and hear of each entry before a reply tells of it.
-  explicit StampWatch(const TabletLogs* logs) : logs_(*logs) {}
+  // Both outlive the watch. The logs hear of each entry before a reply tells of it.
+  StampWatch(const PlanIds* ids, const TabletLogs* logs) : ids_(*ids), logs_(*logs) {}
 
   // These follow a client's request on its way. Each may be called any number of times for one request.
   void OnSent(const sut::proto::Request& request);
@@ -55,6 +56,7 @@ class StampWatch {
 
   sut::HybridTime LatestStamp(const Arrival& arrival, sut::Index index) const;
 
+  const PlanIds& ids_;
   const TabletLogs& logs_;
   std::map<sut::ClientId, sut::HybridTime> seen_;
   std::map<sut::RequestId, sut::HybridTime> seen_before_;            // its first attempt

@@ -68,7 +68,8 @@ class StampWatchTest : public testing::Test {
   }
 
   TabletLogs logs_;
-  StampWatch watch_{&logs_};
+  const PlanIds ids_{plan::Plan()};
+  StampWatch watch_{&ids_, &logs_};
   StampWatch::Process process_{{1}, 1};
   sut::proto::Request request_;
   uint64_t index_ = 0;
