@@ -100,9 +100,12 @@ absl::Status CheckPlaced(const SnapshotContents& contents, const PlacedExpectati
   return absl::OkStatus();
 }
 
-bool IsPlaced(const StorageSeam& seam, const std::string& directory, SnapshotId id) {
+absl::StatusOr<bool> IsPlaced(const StorageSeam& seam, const std::string& directory, SnapshotId id) {
   const auto metadata = ReadMetadata(seam, directory);
-  return metadata.ok() && metadata->snapshot() != Bytes(id);
+  if (metadata.ok()) return metadata->snapshot() != Bytes(id);
+  const absl::Status& status = metadata.status();
+  if (absl::IsNotFound(status) || absl::IsDataLoss(status) || absl::IsUnimplemented(status)) return false;
+  return status;
 }
 
 absl::Status RemovePlaced(const StorageSeam& seam, const ReplicaLayout& layout, const std::vector<SnapshotId>& ids) {
@@ -111,7 +114,9 @@ absl::Status RemovePlaced(const StorageSeam& seam, const ReplicaLayout& layout, 
   if (!names.ok()) return names.status();
   for (const SnapshotId id : ids) {
     if (std::find(names->begin(), names->end(), Hex(id)) == names->end()) continue;
-    if (!IsPlaced(seam, layout.snapshot(id), id)) continue;
+    const auto placed = IsPlaced(seam, layout.snapshot(id), id);
+    if (!placed.ok()) return placed.status();
+    if (!*placed) continue;
     if (absl::Status status = RemoveTree(seam, layout.snapshot(id)); !status.ok()) return status;
   }
   return absl::OkStatus();

@@ -43,8 +43,8 @@ struct PlacedExpectation {
 };
 absl::Status CheckPlaced(const SnapshotContents& contents, const PlacedExpectation& expected, BugSet bugs = {});
 
-// Returns whether the directory's metadata can be read and names another snapshot than `id`.
-bool IsPlaced(const StorageSeam& seam, const std::string& directory, SnapshotId id);
+// Returns whether the directory's metadata is whole and names another snapshot than `id`, or an error of the disk.
+absl::StatusOr<bool> IsPlaced(const StorageSeam& seam, const std::string& directory, SnapshotId id);
 
 // Removes the directories of these snapshots that are still as they were placed.
 absl::Status RemovePlaced(const StorageSeam& seam, const ReplicaLayout& layout, const std::vector<SnapshotId>& ids);

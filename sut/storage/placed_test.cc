@@ -93,9 +93,9 @@ class PlacedTest : public testing::Test {
 TEST_F(PlacedTest, ACopyIsWhatWasExported) {
   const std::string placed = Place(exported_);
   EXPECT_TRUE(Check(placed).ok()) << Check(placed);
-  EXPECT_TRUE(IsPlaced(seam_, placed, kTarget));
-  EXPECT_FALSE(IsPlaced(seam_, exported_, kSource));
-  EXPECT_FALSE(IsPlaced(seam_, layout_.snapshot(kSource), kSource));
+  EXPECT_TRUE(IsPlaced(seam_, placed, kTarget).value());
+  EXPECT_FALSE(IsPlaced(seam_, exported_, kSource).value());
+  EXPECT_FALSE(IsPlaced(seam_, layout_.snapshot(kSource), kSource).value());
 }
 
 TEST_F(PlacedTest, AnythingElseIsNot) {
@@ -148,7 +148,7 @@ TEST_F(PlacedTest, AdoptingGivesItTheNewNameAndKeepsTheRows) {
   EXPECT_EQ(contents->metadata.tablet(), Bytes(kTargetTablet));
   EXPECT_EQ(contents->metadata.op().index(), 9u);
   EXPECT_EQ(contents->rows_crc32c, source_.rows_crc32c());
-  EXPECT_FALSE(IsPlaced(seam_, placed, kTarget));
+  EXPECT_FALSE(IsPlaced(seam_, placed, kTarget).value());
   EXPECT_FALSE(fs::exists(layout_.snapshot_tmp(kTarget)));
   // What it was copied from is as it was.
   EXPECT_EQ(InspectSnapshotDirectory(seam_, exported_)->metadata.snapshot(), Bytes(kSource));

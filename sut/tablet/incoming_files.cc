@@ -153,8 +153,10 @@ absl::Status MoveInPlace(const StorageSeam& storage, const ReplicaLayout& layout
       auto incoming = DirectoryExists(storage, layout.incoming(*id));
       if (!incoming.ok()) return incoming.status();
       if (!*incoming) continue;
-    } else if (IsPlaced(storage, layout.snapshot(*id), *id)) {
-      continue;  // not the leader's business: an import is to adopt it yet
+    } else {
+      const auto placed = IsPlaced(storage, layout.snapshot(*id), *id);
+      if (!placed.ok()) return placed.status();
+      if (*placed) continue;  // not the leader's business: an import is to adopt it yet
     }
     if (absl::Status status = remove(*id); !status.ok()) return status;
   }
