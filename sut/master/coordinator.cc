@@ -138,11 +138,14 @@ void Coordinator::CutSnapshots() {
     if (!cutting_.insert(snapshot).second) continue;
     const auto on_end = [this, snapshot, term = term_](const TableCut::Result& result) {
       if (term != term_) return;
-      if (!result.is_possible) return FailSnapshot(snapshot);
       proto::CatalogueCommand change;
-      change.mutable_snapshot_cut()->set_id(Bytes(snapshot));
-      change.mutable_snapshot_cut()->set_cut(result.cut);
-      change.mutable_snapshot_cut()->set_begun(result.begun);
+      if (!result.is_possible) {
+        change.mutable_fail_snapshot()->set_id(Bytes(snapshot));
+      } else {
+        change.mutable_snapshot_cut()->set_id(Bytes(snapshot));
+        change.mutable_snapshot_cut()->set_cut(result.cut);
+        change.mutable_snapshot_cut()->set_begun(result.begun);
+      }
       ProposeChange(std::move(change), [this, snapshot] { cutting_.erase(snapshot); });
     };
     // The cut may be in the log already, and not applied here yet.
