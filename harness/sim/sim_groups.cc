@@ -141,9 +141,12 @@ std::vector<std::string> SimGroups::WhyNotQuiet() const {
 
 bool SimGroups::IsGone(uint32_t object) const {
   if (object == check::kMasterObject || !dropped_tables_.contains(ids_.TableOfObject(object))) return false;
-  // Its replicas may have moved to any node.
-  for (uint32_t node = 1; node <= nodes_.size(); ++node) {
-    if (!nodes_[node - 1]->disk_damaged() && ReplicaAt(node, object) != nullptr) return false;
+  // Its replicas may have moved to any node, and the parent of a split may be removed after its children.
+  for (const auto& node : nodes_) {
+    if (node->disk_damaged() || node->node() == nullptr) continue;
+    for (const PlannedTablet* tablet = &lines_.Present(object); tablet != nullptr; tablet = tablet->parent) {
+      if (node->node()->replicas().contains(tablet->id)) return false;
+    }
   }
   return std::ranges::all_of(FirstNodesOf(object), [&](uint32_t node) {
     return nodes_[node - 1]->disk_damaged() ||
