@@ -4,7 +4,7 @@
 Each plan runs once without a change, which shows the changes that it reaches. Those run in random groups, since most
 of them survive most plans. A group that fails is halved until single changes are left, so a change counts as found
 only if a plan fails with it alone. One change can hide another in a group, so with --alone each survivor then runs by
-itself, unless survivors.tsv calls it harmless or only slower.
+itself. That includes those that survivors.tsv calls harmless or only slower, since such a label can be wrong.
 """
 
 import argparse
@@ -174,7 +174,7 @@ def main() -> int:
         plans = sorted(folder.glob("*.plan"), key=lambda plan: (len(plan.name), plan.name))[:arguments.plans]
         hunt = Hunt(arguments.program.absolute(), len(sites), mutants, arguments.together)
         hunt.try_plans(plans, arguments.jobs)
-        survivors = [mutant for mutant in mutants if arguments.alone and mutant.found_after is None and mutant.matters()]
+        survivors = [mutant for mutant in mutants if arguments.alone and mutant.found_after is None]
         with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
             list(pool.map(lambda mutant: hunt.try_alone(mutant, plans), survivors))
     if arguments.json:
