@@ -124,6 +124,7 @@ holdfast_command_test(try_sqlite LABELS scenario server sqlite COMMAND ${try_tes
 holdfast_command_test(stage_of_other_commands LABELS scenario server sqlite COMMAND ${try_test} OtherCommands)
 holdfast_command_test(try_as_ordinary_user LABELS scenario server postgres COMMAND ${try_test} OrdinaryUser)
 holdfast_command_test(try_shells LABELS nightly sqlite COMMAND ${try_test} RemediesOfShells)
+holdfast_command_test(try_expectations LABELS nightly postgres COMMAND ${try_test} Expectations)
 holdfast_command_test(try_rotation LABELS nightly sqlite COMMAND ${try_test} Rotation)
 holdfast_command_test(try_uploads LABELS nightly sqlite s3 COMMAND ${try_test} Uploads)
 foreach(class Postgres Mariadb Mysql Mongodb Redis)

@@ -117,6 +117,8 @@ class Sqlite(InFolder):
         for line, reason in ((f'{SQLITE} ".backup ${{TARGET:?}}/a.db"', "--env-file .*TARGET"),
                              ("echo sqlite", "without touching the server"), ("echo hello", "runs no tool of a database"),
                              (f"docker swarm init; {SQLITE} .dump >a", "stand-in for docker does not know the command swarm"),
+                             (f"set -o pipefail; {SQLITE} .dump >a; yes | grep -q y", "yes fails when its reader ends early"),
+                             (f"set -u; echo failed; {SQLITE} .dump >$tagret", "tagret: unbound variable.*misspelt"),
                              (f"{SQLITE} .dump | base64 >a", "recognises no backup .*--restore"),
                              (f"{SQLITE} .dump | no-such-packer >a; true", "install no-such-packer")):
             with self.subTest(line):
@@ -255,6 +257,26 @@ class RemediesOfShells(InFolder):
         self.mend(('.db"', '.db" || exit 1'))
 
 
+class Expectations(InFolder):
+    system = "postgres"
+
+    def test_a_script_tries_its_dump_and_looks_for_its_tables(self) -> None:
+        self.write("set -e", f"pg_dump --no-owner shop >{DATED}", f"grep -q 'COPY public.visits' {DATED}", "createdb trial",
+                   f"psql -qf {DATED} trial", "psql -c 'SELECT max(version) FROM migrations' trial", "dropdb trial")
+        self.assertIn("Made-up tables: visits, migrations.", self.find(3, "Owners are not saved.", "--no-owner"))
+
+    def test_a_script_insists_on_its_user(self) -> None:
+        self.write("saver=deploy", '[ "$(id -un)" != "$saver" ] && exit 1', f"pg_dump -O shop >{DATED}")
+        self.assertIn("Its user is called: deploy.", self.find(4, "Owners are not saved.", "-O"))
+
+    def test_other_containers_and_volumes_are_not_the_database(self) -> None:
+        self.write("set -e; id=$(docker compose ps -q db); [[ $id =~ ^[0-9a-f]{12}$ ]]",
+                   "docker stop shop-redis; docker volume inspect shop_files",
+                   "[ $(docker inspect -f '{{if .State.Health}}{{.State.Health.Status}}{{else}}none{{end}}' $id) = healthy ]",
+                   f"docker exec $id pg_dump -O shop >{DATED}.sql", f"docker run -v shop_files:/data alpine tar -c /data >{DATED}.tar")
+        self.assertNotIn("*.tar", self.find(5, "Owners are not saved.", "-O"))
+
+
 class Rotation(InFolder):
     def test_the_backup_of_the_night_before_is_found_where_it_was_put(self) -> None:
         for keep in ("mv notes notes.old", "{ tar -cf new notes && mv new before.tar && rm notes; }"):
@@ -317,7 +339,8 @@ class Postgres(InFolder):
     def test_a_terminal(self) -> None:
         self.write(f"docker exec -t wiki-db pg_dump wiki >{DATED}")
         self.find(2, "A terminal damages the dump.", "Leave out `-t`")
-        self.mend((" -t", ""))
+        self.mend(("docker exec", "docker compose exec"))  # That ignores the option.
+        self.mend(("compose exec -t", "exec"))
 
     def test_a_command_for_holdfast_gets_a_database_of_its_own_name(self) -> None:
         commands = ("--save=pg_dump myapp | cat >$HOLDFAST_BACKUP/dump", "--restore=psql -qf $HOLDFAST_BACKUP/dump myapp")
@@ -385,6 +408,10 @@ class Mariadb(InFolder):
         self.write(f"mysqldump -uroot -pmade-up -RE --single-transaction crm --result-file={DATED}")
         self.find(2, "mysqldump itself hides its failure.", "| cat >FILE")
         self.mend(("mysqldump", "set -o pipefail; mysqldump"), ("--result-file=", "| cat >"))
+
+    def test_a_program_that_only_runs_beside_a_crash_is_not_blamed(self) -> None:
+        self.write("find /var/lib/mysql -maxdepth 1 -type d", f"mysqldump -RE --single-transaction crm >{DATED}", "echo saved")
+        self.assertRegex(self.call(1, "try", "backup.sh"), f"(?s)1 mistake.*backup.sh:3  {HIDDEN_DUMP}")
 
     def test_only_the_restore_names_the_database(self) -> None:
         self.call(0, "systems", "test", self.system, "--save=mysqldump --single-transaction -AER >/var/backups/all",

@@ -7,10 +7,13 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #include <array>
+#include <bit>
+#include <cstdarg>
 #include <cstdlib>
 #include <ctime>
 
@@ -21,7 +24,7 @@ namespace {
 
 constexpr char kShiftedPrograms[] =
     "*/@(date|find|stat|ls|touch|test|sh|bash|dash|zsh|ksh*|busybox|perl*|python*|php*|ruby*|?awk|awk|logrotate|"
-    "tmpreaper|tmpwatch)";
+    "node|nodejs|tmpreaper|tmpwatch)";
 constexpr int64_t kSecondsMax = INT64_MAX / kSecondNs / 2;
 
 std::array<Night, 1024> stored_nights;
@@ -124,6 +127,20 @@ int statx(int folder, const char* path, int flags, unsigned wanted, struct statx
   if (result != 0) return result;
   for (auto* time : {&info->stx_atime, &info->stx_btime, &info->stx_ctime, &info->stx_mtime}) Shift(time);
   return 0;
+}
+
+// Node.js asks for the times of files in this way. Like the C library, this passes on six arguments, whatever the call.
+long syscall(long number, ...) noexcept {
+  va_list list;
+  va_start(list, number);
+  std::array<long, 6> words{};
+  for (long& word : words) word = va_arg(list, long);
+  va_end(list);
+  if (number == SYS_statx) {
+    return statx(static_cast<int>(words[0]), std::bit_cast<const char*>(words[1]), static_cast<int>(words[2]),
+                 static_cast<unsigned>(words[3]), std::bit_cast<struct statx*>(words[4]));
+  }
+  return Original<syscall>(__func__)(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
 int utimensat(int folder, const char* path, const timespec times[2], int flags) noexcept {

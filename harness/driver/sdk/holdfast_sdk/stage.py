@@ -23,6 +23,8 @@ class Stage:
     logins: list[Login] = field(default_factory=list)  # Each may do everything. A user can have several.
     replica_set: str = ""
     data_file: str = ""
+    tables: list[str] = field(default_factory=list)  # The script looks for them beside the sample.
+    columns: list[str] = field(default_factory=list)  # of each of them
 
     def __bool__(self) -> bool:
         return bool(self.databases)
@@ -34,6 +36,11 @@ class Stage:
         """Returns the one table of each further database. Its name tells which database a file of the backup holds."""
         return {database: f"stock_{number}" for number, database in enumerate(self.databases) if number > 0}
 
+    def table_statements(self, quote: str = '"') -> list[str]:
+        """Returns the SQL that makes `tables`, each with one row."""
+        row = ", ".join(f"1 AS {quote}{name}{quote}" for name in dict.fromkeys(["id", *self.columns]))
+        return [f"CREATE TABLE IF NOT EXISTS {quote}{name}{quote} AS SELECT {row}" for name in self.tables]
+
     def passwords(self) -> dict[str, list[str]]:
         return {login.user: [one.password for one in self.logins if one.user == login.user] for login in self.logins}
 
@@ -41,7 +48,7 @@ class Stage:
 def _read(path: str) -> Stage:
     fields = json.loads(Path(path).read_bytes())
     return Stage(fields["databases"], fields["idle_databases"], [Login(*login) for login in fields["logins"]], fields["replica_set"],
-                 fields["data_file"])
+                 fields["data_file"], fields.get("tables", []), fields.get("columns", []))
 
 
 STAGE = _read(os.environ["HOLDFAST_STAGE"]) if "HOLDFAST_STAGE" in os.environ else Stage()

@@ -67,7 +67,7 @@ class Calls:
                 or (of_python if len(of_python) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
 
     def terminals(self) -> list[Call]:
-        return self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
+        return self.of("docker|podman|ssh", r"^(?!compose .*\bexec )((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
 
     def reader(self) -> Call:
         """Returns the call that takes the data out of the database."""
@@ -88,6 +88,8 @@ class Calls:
         was_spared = failure.has_program_succeeded and not failure.resembles
         if "disk was full" in failure.fault and (was_spared or re.search(r"[./]logs?\b", failure.fault)):
             return self.nowhere  # The disk has stayed full, and may have harmed a later program.
+        if was_spared and "server crashed" in failure.fault:
+            return self.nowhere  # A later program has missed the server.
         calls = self.of(re.escape(failure.program))
         if not failure.program:  # The fault has struck the server.
             calls = [call for call in self.all if clients.family_of(call.program)][-1:]

@@ -12,7 +12,7 @@ from holdfast_stage import clients, installed, layout, server_needs, source
 from holdfast_stage.stage import PROGRAMS, CannotTest, Stage
 
 VARIABLE = re.compile(r"""(?:export\s+)?([A-Za-z_]\w*)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|((?!["']).*?))(?:\s+#.*)?""", re.ASCII)
-STARTERS = re.compile(r"(ba|da|k|z)?sh|python[\d.]*|perl|env|(io)?nice|flock|timeout|chronic")  # as in a line of a crontab
+STARTERS = re.compile(r"(ba|da|k|z)?sh|python[\d.]*|perl|node|php|ruby|env|(io)?nice|flock|timeout|chronic")  # as in a line of a crontab
 SECRET_NAME = re.compile(r"pass|secret|token|key|(?<=_)pwd?\b", re.IGNORECASE)
 
 

@@ -91,6 +91,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
              "database": stage.databases[0], "password": root_password, "data_folder": layout.data_folder(stage),
              "data_file": stage.data_file or "/var/lib/sqlite/database", "ends_at_sleep": str(stage.ends_at_sleep), "script": stage.script,
              "asks_last_save": "yes" * bool(re.search("(?i)last_?save", source.code_of(stage.sources))),
+             "account": stage.account, "service_words": layout.SERVICE_WORDS.get(stage.family, "."),
              "port": str(layout.PORTS.get(stage.family, 0)), "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
     lists = {"names": stage.names, "s3_clients": stage.s3_clients, "database_containers": stage.database_containers,
              "variables": [f"{name}={value}" for name, value in stage.environment.items()],
@@ -105,7 +106,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
 
 
 def _place_programs(stage: Stage) -> None:
-    for name in ("sleep", "su", "pgrep", "pidof", "mktemp", *stage.s3_clients):
+    for name in ("sleep", "su", "pgrep", "pidof", "mktemp", "id", *stage.s3_clients):
         real, kept = os.path.realpath(installed.find(name) or "/"), Path(PROGRAMS, "real", name)
         if os.path.dirname(real) in layout.PROGRAM_FOLDERS:
             kept.touch()
@@ -120,6 +121,8 @@ def _place_programs(stage: Stage) -> None:
     _link(PROGRAMS + "/bin/mktemp", PROGRAMS + "/mktemp")
     if os.geteuid() == 0:
         _link(PROGRAMS + "/bin/su", PROGRAMS + "/host")
+    for name in ("whoami", "id") * bool(stage.account):
+        _link(f"{PROGRAMS}/bin/{name}", PROGRAMS + "/host")
     programs = {path.name: str(path) for path in Path(PROGRAMS, "bin").iterdir()}
     if (folder := os.environ.get("HOLDFAST_PROGRAMS")) and folder not in layout.PROGRAM_FOLDERS:
         programs |= {name: f"{folder}/{name}" for name in os.listdir(folder) if OF_DATABASES.fullmatch(name)}

@@ -22,6 +22,7 @@ READERS = (*COPIES, "tar", "zip", "find", "ls", "df", "du", "cat", "stat", "real
 NOT_OF_SCRIPTS = re.compile(r"/(proc|sys|dev|run/holdfast|usr/share|usr/lib/(?!postgresql)|etc/ld\.so)|.*/(locale|__pycache__)\b")
 ABSENCE = re.compile(r"(?i)no such|not (exist|found|open)|missing|can(not|'t)")
 NUMBERED_DISK = re.compile(r"(/mnt|/media)?/[a-z]+\d")  # The number in /volume1 does not change from night to night.
+TEST_OF_ACCOUNT = re.compile(r"""(?:(?:whoami|id -(?:un|nu|u -n))[)`]|\$\{?(?:USER|LOGNAME)\}?)"? +!= +["']?(\$\{?)?([\w-]+)""")
 LONG_SLEEPS_OF_LOOP = 3
 
 
@@ -187,12 +188,20 @@ def learn_names(stage: Stage, trace: Trace) -> None:
         if clients.family_of(process.program):
             add(stage.database_containers, [process.environment.get("HOLDFAST_CONTAINER", "")])
     listing = next((one for one in trace.processes if one.program in ("docker", "docker-compose", "podman", "kubectl", "rclone")
-                    and {"ps", "ls", "get", "listremotes"} & set(one.arguments)), None)
+                    and {"ps", "ls", "get", "config", "listremotes"} & set(one.arguments)), None)
     if listing:
         sought = [word for one in trace.processes if one.program in ("grep", "egrep") and one.time > listing.time - 1
                   for word in one.arguments if not word.startswith("-")]
         names = (re.split(r"\\?\||\.\*", re.sub(r"\\b|[\^$():]", "", word))[0] for word in sought)
         add(stage.names, (name for name in names if re.fullmatch(r"(?!Up|[Rr]unning|healthy|true)\w[\w.-]*", name)))
+
+
+def learn_account(stage: Stage, trace: Trace) -> None:
+    """A script that has ended before it has run any client may have refused the name of the present user."""
+    code = source.code_of(stage.sources)
+    if (found := TEST_OF_ACCOUNT.search(code)) and not any(clients.family_of(one.program) for one in trace.processes):
+        name = (source.assignments(code) | stage.environment).get(found[2], "") if found[1] else found[2]
+        stage.account = name if re.fullmatch(r"[\w-]+", name) and name != pwd.getpwuid(os.geteuid()).pw_name else ""
 
 
 def learn_shell(stage: Stage, trace: Trace) -> None:

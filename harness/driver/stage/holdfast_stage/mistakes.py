@@ -230,7 +230,7 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
         return Mistake(calls.reader(), "The files of a running database are copied.", failure.outcome(), remedy)
     if not failure.is_too_old or calls.of(".*-cli", r"\bsave\b"):
         return None
-    why = "No fixed time is sure to be enough for `BGSAVE`." if calls.of(".*-cli", "bgsave") else "By itself, Redis may wait for an hour."
+    why = "No fixed time is sure to be enough for `BGSAVE`." if calls.of(".*-cli", "bgsave") else "Without an AOF, Redis may wait an hour."
     return Mistake(calls.reader(), "The file is copied before Redis has saved it.", "the backup lacks the writes since the previous save",
                    why + " Run `SAVE` before the copy.")
 

@@ -11,16 +11,20 @@ from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Trace
 
 COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
+ENDS_SCRIPT = re.compile(r"unbound variable|parameter not set|[Ss]yntax error|^[\w.]+Error: ")
 UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
 MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)
+MISSING_MODULE = re.compile(r".*(?:No module named|Cannot find module) '([^']+)'")
 ODD_NAME = re.compile(r"""(?i)["'`.](back|audit)( |["'`])""")  # The sample has "Back Office" and "Audit Log".
 MEND = "look whether it does so in production too"
 PROMPTS_MAX = 50
+LAST_PROGRAMS = 8  # The one that has ended a script is among so many; the others report that and clean up.
 
 
 def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -> CannotTest:
     errors = [line for line in trace.errors.splitlines() if line.strip() and not line.startswith("+")]
-    said = [line for line in (*run.output().splitlines(), *errors) if COMPLAINT.search(line)]
+    said = sorted(filter(COMPLAINT.search, (*run.output().splitlines(), *errors)), key=lambda line: "warn" in line.lower())
+    said = [line for line in errors[-1:] if ENDS_SCRIPT.search(line)] or said
     last = (said[:1] or errors[-1:] or run.output().splitlines()[-1:] or [run.complaint * (not run.succeeded)])[0].strip()
     code = source.code_of(filter(source.is_shell_script, stage.sources))
     # A script that tests a variable either names it in its complaint, or gets along without it.
@@ -31,10 +35,17 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
         last += f" ({failed[-1].program} has exited with {failed[-1].status})"
     if missing := MISSING_PROGRAM.search(trace.errors):
         advice = _how_to_get(stage, missing[1] or missing[2])
+    elif missing := MISSING_MODULE.search(trace.errors):
+        last, advice = missing[0], f"install the module {missing[1]}"
+    elif not run.succeeded and "pipefail" in code and (cut := [one for one in trace.processes[-LAST_PROGRAMS:] if one.has_lost_reader]):
+        advice = (f"under pipefail, {cut[-1].program} fails when its reader ends early, as `grep -q` and `head` do. "
+                  "That can happen in production too, so read all: `grep ... >/dev/null`")
     elif failed and ODD_NAME.search(last):
         advice = "the sample has names with blanks and capitals, which it has to quote"
     elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
         advice = "its arguments belong into --restore" if stage.next == "RESTORE" else "its arguments follow its name"
+    elif unbound := re.search(r"(\w*[a-z]\w*): (unbound variable|parameter not set)", last):
+        advice = f"--env-file gives it {unbound[1]}, unless that name is misspelt"
     elif re.search(r"\broot\b(?!')|sudo", last) and os.geteuid() != 0:
         advice = "run Holdfast as root"
     elif unset and stage.next != "RESTORE" and advice != MEND:

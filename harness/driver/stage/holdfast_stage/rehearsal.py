@@ -13,7 +13,7 @@ from holdfast_stage.rehearsed_run import Run
 from holdfast_stage.stage import OWN_DATABASES, Call, CannotTest, Stage, add
 from holdfast_stage.trace import Trace
 
-ROUNDS_MAX = 8
+ROUNDS_MAX = 12
 # So many failed nights outlast names of weekdays. A script that names a longer retention gets more, up to a month.
 FAILED_NIGHTS_MIN, RETENTION_MAX = 9, 31
 RETENTION = (r"(?i)(?:keep|ret(?:ain|ention)|max|rotat|count|copies|days)\w*\W{1,4}(\d+)|(?:tail|head) (?:-n ?)?[-+](\d+)|"
@@ -38,6 +38,9 @@ def learn(stage: Stage, run: Run) -> None:
     if not run.has_server:
         server_needs.learn_system(stage, trace.processes)
     server_needs.learn_server(stage, trace, run.succeeded)
+    if not has_backup and not restores:
+        server_needs.learn_tables(stage, trace)
+        machine_needs.learn_account(stage, trace)
     machine_needs.learn_data(stage, trace, run.work_directory)
     layout.complete(stage)
     machine_needs.learn_paths(stage, trace, run.work_directory, "" if has_backup or has_asked else run.output() + "\n")
@@ -75,7 +78,7 @@ def _machine_of(stage: Stage, with_server: bool = True) -> str:
     """Returns a text that changes if the machine has to be built anew."""
     logins = [login for login in stage.logins if login[:2] not in (("postgres", ""), ("root", ""), ("default", "holdfast"))]
     return repr([stage.data_file, stage.folders, stage.files, stage.links, stage.program_paths, stage.accounts, stage.names,
-                 stage.sh_is_bash,
+                 stage.sh_is_bash, stage.account, stage.tables, stage.columns,
                  *with_server * [stage.databases, stage.idle_databases, logins, stage.replica_set, stage.mounts, stage.hosts,
                                  stage.addresses, stage.ports, stage.sockets, stage.ends_at_sleep, stage.hidden, stage.s3_clients]])
 

@@ -14,6 +14,10 @@ HINTS = {"postgres": r"postgres|pgsql|PGDATA|\bpg_", "mariadb": "mysql|maria", "
 ONLY_OF_MYSQL = r"--set-gtid-purged|--column-statistics|--source-data|--ssl-mode|--login-path|mysqlpump"
 LISTS_DATABASES = re.compile(r"(?i)show\s+(databases|schemas)|schemata|\bdatname\b|listDatabases|psql.* (-\w*l|--list)|mysqlshow")
 UNKNOWN_HOST = r"""(?:translate host name "|[Uu]nknown (?:MySQL )?server host '|dial tcp: lookup )([\w.-]+)"""
+UNKNOWN_TABLE = re.compile(r"""(?:relation "(?:public\.)?|Table '[^.']*\.)(\w+)["'] does(?: not|n't) exist|no such table: (\w+)""")
+UNKNOWN_COLUMN = re.compile(r"""column "(\w+)" does not exist|Unknown column '(\w+)'|no such column: (\w+)""")
+TABLE_IN_DUMP = re.compile(r"(?:TABLE(?: DATA| IF NOT EXISTS)?|COPY|INSERT INTO|for table)\W+(?:public\W+)?(?!public\b)(\w*[a-z]\w*)")
+TABLE_IN_QUERY = re.compile(r"""(?i)\b(?:from|join) +["`]?(?!pg_|sqlite_)(\w+)\b(?![.(])""")
 NOT_OF_DATABASES = (0, 22, 25, 53, 80, 443, 465, 587)
 
 
@@ -46,7 +50,8 @@ def learn_server(stage: Stage, trace: Trace, has_succeeded: bool) -> None:
         stage.databases = distinct(name for request in requests for name in request.databases if name not in known) or stage.databases
     asked = [*(name for request in requests for name in request.databases if stage.next != "RESTORE"),
              *re.findall(r'FATAL: +database "(.*)" does not exist', trace.errors)]
-    stage.idle_databases = [name for name in distinct([*stage.idle_databases, *asked]) if clients.is_name(name)
+    created = _created_databases(trace) if stage.next != "RESTORE" else []
+    stage.idle_databases = [name for name in distinct([*stage.idle_databases, *asked]) if clients.is_name(name) and name not in created
                             and name not in (*stage.databases, *OWN_DATABASES, *clients.SYSTEM_DATABASES.get(stage.family, ()))]
     for request in requests:
         passwords = distinct(request.passwords)
@@ -60,11 +65,34 @@ def learn_server(stage: Stage, trace: Trace, has_succeeded: bool) -> None:
     _learn_ways(stage, requests, trace)
 
 
+def learn_tables(stage: Stage, trace: Trace) -> None:
+    """A script that has made no backup may have missed the tables of its application, in a query or in the dump."""
+    unknown = distinct(map("".join, UNKNOWN_TABLE.findall(trace.errors)))
+    # The server names only the first table of a query.
+    queried = [names for names in map(TABLE_IN_QUERY.findall, _said(trace).splitlines()) if set(names) & set(unknown)]
+    sought = [TABLE_IN_DUMP.findall(" ".join(one.arguments)) for one in trace.processes if one.program.endswith("grep") and one.status]
+    written = set(re.findall(r"\w{1,63}", " ".join([source.code_of(stage.sources), *stage.environment.values()]).lower()))
+    add(stage.tables, (name for names in (unknown, *queried, *sought) for name in names if name.lower() in written))
+    add(stage.columns, (name for name in map("".join, UNKNOWN_COLUMN.findall(trace.errors)) if stage.tables and name.lower() in written))
+
+
+def _said(trace: Trace) -> str:
+    """Returns a text that has the queries, whether they were arguments or input."""
+    return "\n".join([*(" ".join([process.program, *process.arguments]) for process in trace.processes), *trace.short_writes])
+
+
+def _created_databases(trace: Trace) -> list[str]:
+    """Returns those that the script makes itself, such as for a trial of its dump."""
+    by_program = [clients.split_options(one.program, one.arguments)[1] for one in trace.processes if one.program == "createdb"]
+    return [*(words[0] for words in by_program if words),
+            *re.findall(r"""(?i)create database (?:if not exists )?["`]?([\w-]+)""", _said(trace))]
+
+
 def _learn_databases(stage: Stage, requests: list[Request], trace: Trace, has_succeeded: bool) -> None:
     of_system = clients.SYSTEM_DATABASES.get(stage.family, ())
     dumped = distinct(name for request in requests if request.dumps for name in request.databases)
     named = [name for name in dumped if name not in of_system]
-    said = "\n".join([*(" ".join([process.program, *process.arguments]) for process in trace.processes), *trace.short_writes])
+    said = _said(trace)
     copies_files = any(re.search(r"/var/lib/(postgresql|pgsql)|^pg_basebackup", " ".join([one.program, *one.arguments]))
                        for one in trace.processes if one.program in ("tar", "cp", "rsync", "pg_basebackup"))
     if stage.system == "postgres" and copies_files and "pg_dump" not in source.code_of(stage.sources):

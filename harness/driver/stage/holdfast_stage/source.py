@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 BYTES_MAX = 1 << 20
 SHELLS = ("bash", "sh", "dash", "zsh", "ksh")
+OTHER_LANGUAGES = (".py", ".pl", ".rb", ".php", ".js", ".mjs", ".cjs")
 SETTINGS = re.compile(r"\.(sh|bash|env|conf|config|cfg|ya?ml)$")
 # The user's commands count as files with the names of their flags.
 COMMANDS: dict[str, str] = {}
@@ -49,13 +50,13 @@ def lines_of(path: str) -> dict[int, str]:
 
 
 def is_script(path: str) -> bool:
-    return bool(text_of(path).startswith("#!") or (path.endswith((".sh", ".bash", ".py")) and text_of(path)))
+    return bool(text_of(path).startswith("#!") or (path.endswith((".sh", ".bash", *OTHER_LANGUAGES)) and text_of(path)))
 
 
 def is_shell_script(path: str) -> bool:
     first = text_of(path).partition("\n")[0]
     return bool(re.search(rf"\b({'|'.join(SHELLS)})\b", first) if first.startswith("#!") else
-                text_of(path) and not path.endswith((".py", ".pl", ".rb", ".php", ".js", ".yaml", ".yml")))
+                text_of(path) and not path.endswith((*OTHER_LANGUAGES, ".yaml", ".yml")))
 
 
 def has_errexit(path: str) -> bool:

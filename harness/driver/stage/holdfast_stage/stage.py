@@ -63,6 +63,8 @@ class Stage:
     covers: str = "database"
     databases: list[str] = field(default_factory=OWN_DATABASES.copy)  # All are compared. The first one has the sample.
     idle_databases: list[str] = field(default_factory=list)  # The script only connects to these.
+    tables: list[str] = field(default_factory=list)  # of its application, with which it checks the database or the dump
+    columns: list[str] = field(default_factory=list)  # Each of those tables has them all.
     logins: list[Login] = field(default_factory=list)
     replica_set: str = ""
     data_file: str = ""  # of SQLite or Redis
@@ -81,6 +83,7 @@ class Stage:
     program_paths: list[str] = field(default_factory=list)  # The script looks for programs there that lie elsewhere here.
     sh_is_bash: bool = False
     accounts: list[str] = field(default_factory=list)
+    account: str = ""  # The script insists on running under this name.
     names: list[str] = field(default_factory=list)  # of containers, pods and remotes
     database_containers: list[str] = field(default_factory=list)
     ends_at_sleep: int = 0  # Not 0: the script loops for ever, and a night ends at this of its long sleeps.

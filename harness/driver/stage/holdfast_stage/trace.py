@@ -28,6 +28,7 @@ class Process:
     status: int | None = None
     parent: Process | None = None
     written: set[str] = field(default_factory=set)  # the paths of these files
+    has_lost_reader: bool = False  # It has written to a pipe that was closed.
 
     def lineage(self) -> list[Process]:
         """Returns this process, and then those that have led to it."""
@@ -100,6 +101,7 @@ class Trace:
                         self._errors.append((time, "".join(said)))
                         said = []
                 else:
+                    process.has_lost_reader |= error == "EPIPE"
                     process.written.update(map(_text, re.findall(r"^\d+<([\\\w]*)>", fields)))
                     if '"...' not in fields:
                         self.short_writes.append(_text("".join(TEXT.findall(fields))))

@@ -117,6 +117,7 @@ def _assumed(stage: Stage) -> str:
     stand_ins = [name + remarks.get(name, "") for name in distinct([*(call.program for call in stage.calls), *senders]) if name in known]
     lists = {"Led to the server": _some([*stage.hosts, *stage.addresses, *(f"port {port}" for port in stage.ports), *stage.sockets]),
              "Provided": _some([*stage.folders, *stage.files, *stage.program_paths, *stage.data_folders]),
+             "Made-up tables": _some(stage.tables), "Its user is called": stage.account,
              "Taken from the script's folder": _some(list(stage.links)),
              "Hidden from the script": _some(stage.hidden), "Stand-ins": ", ".join(stand_ins)}
     sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]

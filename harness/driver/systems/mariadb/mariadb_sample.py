@@ -189,7 +189,7 @@ class Sample:
         product = cluster.servers.product
         text = SCHEMA + ROWS[1:] + OF_MARIADB[1:] * (not product.is_mysql) + SERVER[1:] * (self._covers == "server")
         with cluster.open(cluster.primary) as connection:
-            for statement in [*TABLES, f"USE {DATABASE}", *_statements(text)]:
+            for statement in [*TABLES, f"USE {DATABASE}", *_statements(text), *STAGE.table_statements("`")]:
                 query(connection, product.spell(statement))
             for database in (*STAGE.databases[1:], *STAGE.idle_databases):
                 query(connection, f"CREATE DATABASE `{database}`")

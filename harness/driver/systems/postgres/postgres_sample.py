@@ -146,7 +146,8 @@ class Sample:
             query(cluster.open(cluster.primary, database), IN_OTHER_DATABASE.replace("stock", table))
         with cluster.session_in(SAMPLE_DATABASE) as connection:
             query(connection, SCHEMA.replace("{trigger_events}", events))
-            query(connection, ROWS)
+            for statement in (ROWS, *STAGE.table_statements()):
+                query(connection, statement)
             if STAGE:  # In a plain dump, a terminal changes only the definitions that have several lines.
                 query(connection, """COMMENT ON TABLE "Back Office".invoices IS 'Amounts are\nin cents.'""")
             _make_logins(cluster)

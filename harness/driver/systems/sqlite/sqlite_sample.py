@@ -8,6 +8,7 @@ from holdfast_sdk import Refused
 from holdfast_sdk import messages as pb
 from holdfast_sdk.grammar import Grammar
 from holdfast_sdk.groups import Groups
+from holdfast_sdk.stage import STAGE
 from sqlite_shell import Damaged, Database, Rejected
 from sqlite_survey import Survey
 
@@ -64,7 +65,8 @@ class Sample:
 
     def populate(self, database: Database, without: Collection[str], deadline: float) -> None:
         infinite = "INSERT INTO sample_values (value) VALUES (9e999), (-9e999);" * (INFINITY.name not in without)
-        database.run(f"BEGIN;{SCHEMA}\n{infinite}\nCOMMIT;", deadline)
+        of_script = "".join(statement + ";" for statement in STAGE.table_statements())
+        database.run(f"BEGIN;{SCHEMA}\n{infinite}{of_script}\nCOMMIT;", deadline)
 
     def commit(self, database: Database, number: int, deadline: float) -> pb.Objects:
         objects = []

@@ -16,10 +16,9 @@ give_up() {
 
 unknown() { give_up "the script calls \`${stand_in_call:0:200}\`, and Holdfast's stand-in for $stand_in does not know ${1:-that}"; }
 
-# is_database NAME: succeeds if that service or container is the database. SQLite lives in whichever application is named.
+# is_database NAME: succeeds if that service or container is the database.
 is_database() {
-  [[ $stage_system == sqlite || ${1,,} =~ postgres|pgsql|mysql|maria|mongo|redis|valkey|database|(^|[-_])(db|pg)([-_.0-9]|$) ||
-    " ${stage_database_containers[*]} " == *" $1 "* ]]
+  [[ ${1,,} =~ $stage_service_words|database|(^|[-_])(db|pg)([-_.0-9]|data|$) || " ${stage_database_containers[*]} " == *" $1 "* ]]
 }
 
 is_stopped() { [ -s "$stage_records/stopped" ]; }
