@@ -119,6 +119,7 @@ class Sqlite(InFolder):
                              (f"docker swarm init; {SQLITE} .dump >a", "stand-in for docker does not know the command swarm"),
                              (f"set -o pipefail; {SQLITE} .dump >a; yes | grep -q y", "yes fails when its reader ends early"),
                              (f"set -u; echo failed; {SQLITE} .dump >$tagret", "tagret: unbound variable.*misspelt"),
+                             (f"{SQLITE} .dump >a; logger the backup failed", "reports a failure without any fault"),
                              (f"{SQLITE} .dump | base64 >a", "recognises no backup .*--restore"),
                              (f"{SQLITE} .dump | no-such-packer >a; true", "install no-such-packer")):
             with self.subTest(line):
@@ -240,6 +241,10 @@ class RemediesOfShells(InFolder):
         self.find(3, HIDDEN_DUMP, "test its status too, with `set -o pipefail`")
         self.mend(("main |", "set -o pipefail; main |"))
 
+    def test_the_file_of_a_stopped_application_can_be_copied(self) -> None:
+        self.write("set -e; trap 'systemctl start notes' EXIT; systemctl stop notes", f"cp /srv/notes/notes.db {DATED}.db")
+        self.assertIn("empties the WAL", self.call(0, "try", "backup.sh"))
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -300,6 +305,32 @@ class Rotation(InFolder):
         self.find(3, "Failed nights delete the last good backup.", "only after")
         self.mend(('.db"', '.db" || exit 1'))
 
+    def test_a_copy_of_the_whole_folder_does_not_make_old_backups_new(self) -> None:
+        self.write(f'set -e; {SQLITE} ".backup /srv/new"; mv /srv/new {DATED}.db',
+                   'for it in $(ls -r /srv/saved); do rsync "/srv/saved/$it" far:/srv/kept/; done', "find /srv/saved -mtime +1 -delete")
+        self.call(0, "try", "backup.sh")
+
+    def test_a_deletion_that_rests_on_one_weekday_shows(self) -> None:
+        self.write('[ "$(date +%u)" = 5 ] || find /srv/saved -type f -mtime +20 -delete', f'{SQLITE} ".backup {DATED}.db"')
+        self.find(2, "Failed nights delete the last good backup.", "only after")
+
+    def test_a_deletion_in_python_has_its_line(self) -> None:
+        self.write("import glob, os, subprocess, time", "for path in glob.glob('/srv/saved/*'):",
+                   "    if os.path.getmtime(path) < time.time() - 3 * 86400:", "        os.remove(path)",
+                   f"""subprocess.run('{SQLITE} ".backup {DATED}.db"', shell=True, check=True)""", shell="python3")
+        self.find(5, "Failed nights delete the last good backup.", "only after")
+
+    def test_names_that_begin_with_the_day_are_sorted_wrongly_in_january(self) -> None:
+        self.write(f'{SQLITE} ".backup /srv/new" && mv /srv/new /srv/saved/$(date +%d-%m-%Y).db || exit',
+                   "ls -r /srv/saved/* | tail -n +8 | xargs -r rm")
+        self.find(3, "The rotation deletes the newest backup.", "ls -t")
+        self.mend(("ls -r", "ls -t"))
+
+    def test_partial_backups_push_the_good_ones_out(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}.db"; status=$?', "ls -t /srv/saved/*.db | tail -n +6 | xargs -r rm", "exit $status")
+        self.find(3, "Failed nights delete the last good backup.", "only after")
+        self.mend(("; status", " || exit; status"))
+
     def test_the_names_are_sorted_the_wrong_way(self) -> None:
         self.write(f'{SQLITE} ".backup /srv/new" && mv /srv/new {DATED}.db || exit', "ls /srv/saved/* | tail -n +15 | xargs -r rm")
         self.find(3, "The rotation deletes the newest backup.", "ls -t")
@@ -320,6 +351,11 @@ class Uploads(InFolder):
         need_abilities(str(HOLDFAST), "scripts that upload to S3")
         self.write("set -e; aws s3api put-object --bucket saved --key all/", "aws s3 cp /srv/notes/notes.db s3://saved/all/")
         self.find(3, "The files of a running database are copied.", ".backup", "--database=/srv/notes/notes.db")
+
+    def test_empty_files_do_not_hold_up_an_upload(self) -> None:
+        need_abilities(str(HOLDFAST), "scripts that upload to S3")
+        self.write(f"set -e; cp /srv/notes/notes.db {DATED}.db; touch {DATED}.{{a..z}}", "aws s3 sync /srv/saved s3://saved")
+        self.find(2, "The files of a running database are copied.", ".backup")
 
     def test_old_copies_are_deleted_while_the_uploads_fail(self) -> None:
         need_abilities(str(HOLDFAST), "scripts that upload to S3")

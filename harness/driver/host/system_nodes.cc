@@ -222,6 +222,14 @@ absl::Status SystemNodes::Prepare(uint32_t n) {
   return reuses_prepared_ && !commands.empty() ? CopyMissing(directory, directory + kPreparedSuffix) : absl::OkStatus();
 }
 
+absl::Status SystemNodes::Close(uint32_t n) {
+  for (const Command& command : nodes_[n - 1].command.close()) {
+    if (command.words().empty()) return absl::InvalidArgumentError("the driver's `close` has a command without words");
+    if (absl::Status done = RunProgramWell(LaunchOf(n, command), "", kPreparePatienceMs); !done.ok()) return done;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SystemNodes::Wipe(uint32_t n) {
   const std::string& directory = places_[n - 1].dir();
   const std::string prepared = directory + kPreparedSuffix;

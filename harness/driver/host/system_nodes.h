@@ -77,6 +77,8 @@ class SystemNodes {
   absl::Status LosePower(uint32_t n, uint64_t salt);
   // SIGTERM to the server, and SIGKILL after `patience_ms`.
   process::NodeProcess::End Terminate(uint32_t n, int64_t patience_ms);
+  // Runs the driver's `close`. REQUIRES: the node is down.
+  absl::Status Close(uint32_t n);
   // SIGSTOP and SIGCONT to all its processes.
   void Pause(uint32_t n);
   void Resume(uint32_t n);

@@ -338,10 +338,7 @@ void UserBackup::AnswerRequests() {
     std::ofstream(PathOf(request + ".error")) << status.message() << (status.ok() ? "" : "\n");
     fs::remove(PathOf(request + ".asked"), error);
   };
-  if (fs::exists(PathOf("stop.asked"), error)) {
-    StopServers();
-    answer("stop", absl::OkStatus());
-  }
+  if (fs::exists(PathOf("stop.asked"), error)) answer("stop", StopServers());
   if (fs::exists(PathOf("start.asked"), error)) answer("start", StartServers());
   if (fs::exists(PathOf("image.asked"), error)) answer("image", MakeImage());
 }
@@ -362,15 +359,18 @@ bool UserBackup::Crash() {
   return true;
 }
 
-void UserBackup::StopServers() {
+absl::Status UserBackup::StopServers() {
+  absl::Status status;
   const size_t stopped_before = stopped_.size();
   if (hooks_.before_stop) hooks_.before_stop();
   for (uint32_t n = 1; n <= system_->nodes().size(); ++n) {
     if (!system_->nodes().IsUp(n)) continue;
     system_->nodes().Terminate(n, kCommandStopMs);
+    if (task_.job == Job::kSave) status.Update(system_->nodes().Close(n));
     stopped_.push_back(n);
   }
   if (hooks_.after_stop && stopped_.size() > stopped_before) hooks_.after_stop();
+  return status;
 }
 
 absl::Status UserBackup::StartServers() {

@@ -141,7 +141,7 @@ class UserBackup {
   void AnswerRequests();
   absl::Status MakeImage();
   bool Crash();
-  void StopServers();
+  absl::Status StopServers();
   void AskForCheckpoint();
 
   LiveSystem* const system_;

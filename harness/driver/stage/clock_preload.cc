@@ -125,6 +125,9 @@ int lstat64(const char* path, struct stat64* info) noexcept {
 int statx(int folder, const char* path, int flags, unsigned wanted, struct statx* info) noexcept {
   const int result = Original<statx>(__func__)(folder, path, flags, wanted, info);
   if (result != 0) return result;
+  // Holdfast's disk has no times of birth. A backup is written once, so its last write can stand for that.
+  info->stx_btime = info->stx_mtime;
+  info->stx_mask |= STATX_BTIME;
   for (auto* time : {&info->stx_atime, &info->stx_btime, &info->stx_ctime, &info->stx_mtime}) Shift(time);
   return 0;
 }

@@ -99,6 +99,12 @@ class Remedies(InFolder):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", "s=$?", use, kind="KILL", fault="pg_dump was killed")
             self.assertIn(advice, remedy)
 
+    def test_errexit_counts_only_while_it_is_on(self) -> None:
+        for switch in ("-e", "+e"):
+            remedy = self.remedy_of("backup.hides-failure", "", "set -e", f"set {switch}", "pg_dump a | gzip", "echo saved",
+                                    kind="KILL", fault="pg_dump was killed")
+            self.assertEqual("exit 1" in remedy, switch == "+e")
+
     def test_an_exclusion_is_blamed_only_for_its_own_table(self) -> None:
         for table, remedy in (("visits", "Leave out `-T`."), ("orders", "")):
             self.assertEqual(self.remedy_of("restore.object-missing", f"{table} is missing", "pg_dump -T visits shop"), remedy)

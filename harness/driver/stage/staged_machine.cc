@@ -1,5 +1,6 @@
 #include "harness/driver/stage/staged_machine.h"
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -14,6 +15,7 @@ namespace {
 
 constexpr char kStagePrograms[] = "/run/holdfast";
 constexpr int64_t kLongOutageDays = 400;
+constexpr int64_t kNewYearNs = kFirstNightNs + 251 * kDayNs;
 constexpr std::streamsize kRecordBytesMax = 1 << 20;
 
 }  // namespace
@@ -34,9 +36,13 @@ void StagedMachine::BeginNight() {
   timespec now{};
   clock_gettime(CLOCK_REALTIME_COARSE, &now);
   std::vector<Night>& nights = calendar_.nights;
-  const int64_t days = calendar_.failed_in_a_row + 1 == stage_.fields.failed_nights() ? kLongOutageDays : 1;
+  // Two nights follow the outage, since a script may delete its daily backups on all days of the week but one.
+  const int64_t days = calendar_.failed_in_a_row + 2 == stage_.fields.failed_nights() ? kLongOutageDays : 1;
   nights.push_back(
       {now.tv_sec * kSecondNs + now.tv_nsec, nights.empty() ? kFirstNightNs : nights.back().script_ns + days * kDayNs});
+  if (nights.size() == stage_.fields.new_year_night() && calendar_.failed_in_a_row == 0) {
+    nights.back().script_ns = std::max(nights.back().script_ns, kNewYearNs);
+  }
 }
 
 void StagedMachine::EndNight(bool is_good) {

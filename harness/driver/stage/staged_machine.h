@@ -37,7 +37,7 @@ class StagedMachine {
     int64_t last_good_ns = 0;  // on the script's clock
   };
   Calendar& calendar() { return calendar_; }
-  // The last of the stage's failed nights comes more than a year after the others, which outlasts any deletion by age.
+  // The last two of the stage's failed nights come over a year after the others, which outlasts any deletion by age.
   void BeginNight();
   void EndNight(bool is_good);
 

@@ -245,11 +245,17 @@ std::vector<Drill::Call> StoringKinds(const std::vector<Drill::Call>& calls) {
   return writes_of({"mv", "cat", "tar", "zip", "gzip", "pigz", "bzip2", "xz", "zstd", "gpg", "openssl"});
 }
 
-// Each night, the busiest of these programs is killed as it begins.
-std::vector<Step> FailedNights(const std::vector<Drill::Call>& kinds, uint32_t nights) {
+// Each night, the busiest of these programs is killed as it begins. One that opens the database's files has made no
+// file of its own by then, so it is killed amid its writes: what it leaves may count as a backup in a rotation.
+std::vector<Step> FailedNights(const std::vector<Drill::Call>& kinds, const std::vector<Drill::Call>& calls,
+                               uint32_t nights) {
   if (kinds.empty()) return {};
   const Drill::Call& busiest = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
-  std::vector<Step> steps(nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, busiest, 0));
+  const std::vector<Drill::Call> writes = KindsOf(kAnyWriteCall, calls, 1);
+  const auto own = std::ranges::find(writes, busiest.program(), &Drill::Call::program);
+  const bool is_amid = busiest.operation() == kOpenDataCall && own != writes.end();
+  std::vector<Step> steps(
+      nights, StruckStep(CalmStep(Drill::BACKUP), {Drill::KILL}, is_amid ? *own : busiest, is_amid ? 500 : 0));
   for (Step& step : steps) step.set_salt(kFailedNightSalt);
   return steps;
 }
@@ -350,7 +356,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights)));
     const std::vector<Drill::Call>& calls = counted.calls.rbegin()->second;
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
-      const std::vector<Step> nights = FailedNights(kinds, counted.failed_nights);
+      const std::vector<Step> nights = FailedNights(kinds, calls, counted.failed_nights);
       if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
     }
   }

@@ -385,6 +385,7 @@ class NodeCommand:
     files: dict[str, str] = field(default_factory=dict)
     ready: NodeCommand.Ready | None = None
     client_env: dict[str, str] = field(default_factory=dict)
+    close: list[Command] = field(default_factory=list)
 
 
 @dataclass

@@ -15,6 +15,8 @@ COPIES = "cp|tar|rsync|zip|gzip|pigz|bzip2|xz|zstd|cat|scp|dd|aws|s3cmd|rclone"
 UPLOADS = "aws|s3cmd|rclone|mc|scp"
 DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
 SQLITE_DUMP = r"(?<![\w})*])\.(backup|dump|clone)\b|vacuum into"
+LINES_OF_LOOP = 6
+WEEK = 7  # Its last night is the first of a month.
 WITH_ROWS = r"^(?!(.* )?(-g|--(globals|roles|schema)-only|--no-data)\b)"
 
 
@@ -44,11 +46,28 @@ class Calls:
     def deletions_by_count(self) -> list[Call]:
         return self.in_text(r"\b(lsf?|find)\b.*\| *(tail (-n ?)?.?\+|head -n ?.?-)")
 
+    def deletions_in_other_languages(self) -> list[Call]:
+        """Those that follow a look at the age of files, or at their order, come first."""
+        looks = [call.place for call in self.in_text(r"(?i)(m|c|birth)time|sort|cutoff")]
+        deletions = self.in_text(r"\b(unlink(Sync)?|os\.remove|rmtree|rmSync)\(")
+        return sorted(deletions, key=lambda call: all((call.file, call.line - back) not in looks for back in range(LINES_OF_LOOP)))
+
+    def deletions_by_name(self) -> list[Call]:
+        by_time = self.in_text(r"\bls( +-\w+)* +-\w*t|=time|%[TC]|\bstat\b|(m|c|birth)time(?! +\W)")
+        in_shell = [call for call in self.deletions_by_count() if call not in by_time]
+        return in_shell or ([] if by_time else self.deletions_in_other_languages()[:1])
+
+    def deletions_of_own_night(self, night: int) -> list[Call]:
+        """Returns those that explain why this night has left no new backup. In the first week, the script may rest instead."""
+        is_explained = night > WEEK or (night == WEEK and self._stage.new_year_night)
+        return self.deletions_of_newest() or (self.deletions_by_name() if is_explained else [])
+
     def deletions_of_newest(self) -> list[Call]:
         """Returns the deletions by count that take the wrong end of their list."""
         def is_wrong(line: str) -> bool:
+            line = re.sub(r"\| *tac\b", "-r", line.replace("--sort=time", "-t").replace("--reverse", "-r"))
             flags = "".join(re.findall(r" -(\w+)", "".join(re.findall(r"\b(?:ls|sort)\b[^|]*", line)[-1:])))
-            is_newest_first = ("r" in flags or "--reverse" in line) != ("t" in flags and "sort" not in line)
+            is_newest_first = (flags.count("r") == 1) != ("t" in flags and "sort" not in line)
             return is_newest_first != bool(re.search(r"\| *tail", line))
 
         return [call for call in self.deletions_by_count() if is_wrong(source.lines_of(call.file)[call.line])]
@@ -62,12 +81,16 @@ class Calls:
 
     def copies_of_data(self) -> list[Call]:
         names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]
-        of_python = [] if self.in_text(r"(?i)\.backup\(\w|iterdump|vacuum into") else self.in_text(r"\bshutil\.copy")
+        of_library = [] if self.in_text(r"(?i)\.backup\([^)]|iterdump|vacuum into") else self.in_text(r"\bshutil\.copy|copyFile\w*\(")
         return (self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
-                or (of_python if len(of_python) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
+                or (of_library if len(of_library) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
+
+    def stops(self) -> list[Call]:
+        return self.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or self.of("stop")
 
     def terminals(self) -> list[Call]:
-        return self.of("docker|podman|ssh", r"^(?!compose .*\bexec )((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
+        return [call for call in self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")
+                if "exec" not in call.arguments or "compose" not in call.program + call.arguments[0]]
 
     def reader(self) -> Call:
         """Returns the call that takes the data out of the database."""

@@ -16,6 +16,7 @@ import time
 from pathlib import Path
 
 from holdfast_stage import installed, layout, source, trace
+from holdfast_stage.calls import DUMPS
 from holdfast_stage.names import is_of_another_night
 from holdfast_stage.stage import OWN_PASSWORD, PROGRAMS, CannotTest, Stage
 
@@ -91,6 +92,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
              "database": stage.databases[0], "password": root_password, "data_folder": layout.data_folder(stage),
              "data_file": stage.data_file or "/var/lib/sqlite/database", "ends_at_sleep": str(stage.ends_at_sleep), "script": stage.script,
              "asks_last_save": "yes" * bool(re.search("(?i)last_?save", source.code_of(stage.sources))),
+             "has_dump": "yes" * bool(re.search(DUMPS + "|--rdb", source.code_of(stage.sources))),
              "account": stage.account, "service_words": layout.SERVICE_WORDS.get(stage.family, "."),
              "port": str(layout.PORTS.get(stage.family, 0)), "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
     lists = {"names": stage.names, "s3_clients": stage.s3_clients, "database_containers": stage.database_containers,

@@ -113,7 +113,7 @@ def _how_to_report(call: Call) -> str:
     is_tested = re.search(r"^\s*(el)?if\b|\|\||\$\?|PIPESTATUS", line) or re.search(r"\$\?|PIPESTATUS", following)
     switches = re.findall(r"([-+])\w*o pipefail", "\n".join(text for number, text in lines.items() if number <= call.line))
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
-    ends_script = _test_exits(call) if is_tested else (source.has_errexit(call.file) and "&&" not in line) or not following
+    ends_script = _test_exits(call) if is_tested else (source.has_errexit(call.file, call.line) and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
     if call.subshells > len(re.findall(r"[(`]", re.split(program, line)[0])):
         then = f"{'mind that the failure' if ends_script else then + '. That'} ends only a subshell, so test its status too"
@@ -148,7 +148,8 @@ def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
     removals_in_s3 = calls.in_text(r"\bs3 +rm\b|\bs3cmd\b.* (del|rm) |delete-object")
     by_age = [*filter(calls.may_take_backups, calls.of("find", "-[mca](time|min)|newer")), *calls.of("tmpreaper|tmpwatch"),
               *calls.of(UPLOADS, "--min-age|--older-than"), *removals_in_s3]
-    others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b")]
+    others = [*filter(calls.may_take_backups, calls.of("find", r"-delete|\brm\b") + calls.of("rm")), *calls.of("xargs", r"\brm\b"),
+              *calls.deletions_in_other_languages()]
     has_one_name = any("*" not in copy for copy in stage.restored)
     # Without a year in the names, a night may overwrite the backup of the week before.
     is_deleted = by_age or others or "incomplete" not in failure.outcome() or any("2023" in file for file in stage.backup_files)
@@ -217,13 +218,12 @@ def _wrong_dump(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
 
 
 def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
-    stops = calls.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or calls.of("stop")
     # With its variables, a script has ways to hold the files still that its text does not show.
     if stage.next != "DONE" and re.search(r"(?i)HOLDFAST_(STOP|IMAGE)|\block|fsyncLock|backup.sta|begin|append|aof",
                                           source.code_of(stage.sources)):
         return None
     may_be_of_restore = "restore" in stage.given and failure.code == "restore.command-fails"
-    if calls.dumps() or stops or may_be_of_restore or not calls.copies_of_data():
+    if calls.dumps() or calls.stops() or may_be_of_restore or not calls.copies_of_data():
         return None
     if stage.family != "redis":
         remedy = "The newest writes are only in the WAL. " + USE_BACKUP if stage.system == "sqlite" else "Stop the server for the copy."
@@ -243,9 +243,9 @@ def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
         return Mistake(Calls(stage, restores=True).nowhere, "A backup that has succeeded does not restore.", failure.outcome())
     if "restore" in stage.given:
         return Mistake(calls.nowhere, "This script and the restore command do not bring the database back.", failure.outcome())
-    if failure.is_too_old and failure.night > 2 and len(deletions := calls.deletions_of_newest()) == 1:
+    if failure.is_too_old and failure.night > 2 and len(deletions := calls.deletions_of_own_night(failure.night)) == 1:
         return Mistake(deletions[0], "The rotation deletes the newest backup.", f"after night {failure.night}, only older backups are left",
-                       "Choose the oldest ones by their times: `ls -t ... | tail -n +N`.")
+                       "Choose the oldest ones by their times, as `ls -t ... | tail -n +N` does.")
     if failure.is_too_old:
         return Mistake(calls.nowhere, "A night succeeds without a new backup.", f"no new file matches {', '.join(stage.restored)}")
     if failure.night > 2:

@@ -7,11 +7,13 @@ import re
 
 from holdfast_stage import clients, layout, source
 from holdfast_stage.rehearsed_run import Run
+from holdfast_stage.server_needs import UNKNOWN_COLUMN, UNKNOWN_TABLE
 from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Trace
 
 COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
 ENDS_SCRIPT = re.compile(r"unbound variable|parameter not set|[Ss]yntax error|^[\w.]+Error: ")
+ALARM = re.compile(r"(?im)^.*(\b(backup|dump|verification|check) (has )?failed\b(?!\W*(0|no|none|false)\b|: *$)|/fail\b)")
 UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
 MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)
 MISSING_MODULE = re.compile(r".*(?:No module named|Cannot find module) '([^']+)'")
@@ -42,6 +44,8 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
                   "That can happen in production too, so read all: `grep ... >/dev/null`")
     elif failed and ODD_NAME.search(last):
         advice = "the sample has names with blanks and capitals, which it has to quote"
+    elif stage.next != "RESTORE" and re.search(f"{UNKNOWN_TABLE.pattern}|{UNKNOWN_COLUMN.pattern}", trace.errors):
+        advice = "`holdfast run --save` with --load gives it the tables of its application"
     elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
         advice = "its arguments belong into --restore" if stage.next == "RESTORE" else "its arguments follow its name"
     elif unbound := re.search(r"(\w*[a-z]\w*): (unbound variable|parameter not set)", last):
@@ -83,6 +87,8 @@ def check_night(stage: Stage, run: Run, trace: Trace, has_backup: bool) -> None:
         is_upload = process.program in stage.s3_clients and UPLOADING & set(process.arguments)
         if process.status and (is_upload or process.program == "scp"):
             raise refusal(stage, run, trace, f"exits with 0, but its {process.program} fails without any fault", MEND)
+    if alarm := ALARM.search(run.record("messages")):
+        raise CannotTest(f"{os.path.basename(stage.script)} reports a failure{when} without any fault: {alarm[0][-200:]}; {MEND}")
     if not has_backup:
         raise refusal(stage, run, trace, "exits with 0, but leaves no backup outside the server's own folder")
 

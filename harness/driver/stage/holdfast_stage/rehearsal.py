@@ -17,7 +17,9 @@ ROUNDS_MAX = 12
 # So many failed nights outlast names of weekdays. A script that names a longer retention gets more, up to a month.
 FAILED_NIGHTS_MIN, RETENTION_MAX = 9, 31
 RETENTION = (r"(?i)(?:keep|ret(?:ain|ention)|max|rotat|count|copies|days)\w*\W{1,4}(\d+)|(?:tail|head) (?:-n ?)?[-+](\d+)|"
-             r"(\d+) days?|NR ?> ?(\d+)|-g[te] (\d+)")
+             r"(\d+) days?|NR ?> ?(\d+)|-g[te] (\d+)|sp?lice\((?:0, *-)?(\d+)\)|\[(\d+):\]|\[:-(\d+)\]|"
+             r"(?:length|len\(\w+\)) *>=? *(\d+)")
+YEAR_LAST = re.compile(r"(26\D?(04|Apr\w*)|(04|Apr\w*)\D?26)\D?(20)?23")  # the date of the second night
 
 
 def learn(stage: Stage, run: Run) -> None:
@@ -38,8 +40,9 @@ def learn(stage: Stage, run: Run) -> None:
     if not run.has_server:
         server_needs.learn_system(stage, trace.processes)
     server_needs.learn_server(stage, trace, run.succeeded)
-    if not has_backup and not restores:
+    if not restores and run.has_server:
         server_needs.learn_tables(stage, trace)
+    if not restores and not has_backup:
         machine_needs.learn_account(stage, trace)
     machine_needs.learn_data(stage, trace, run.work_directory)
     layout.complete(stage)
@@ -127,8 +130,11 @@ def _go_on(stage: Stage, run: Run, trace: Trace, files: dict[str, int]) -> None:
     if "restore" not in stage.given:
         restore_script.write(stage, files, _first_read_ns(stage, trace), run.work_directory)
     said = "\n".join([source.code_of(stage.sources), *(" ".join([call.program, *call.arguments]) for call in stage.calls)])
-    # The long last night outlasts what `find` deletes by age.
+    # The long outage outlasts what `find` deletes by age.
     by_age = {int(days) for days in re.findall(r"-[mc]time \+(\d+)", said)}
     kept = {int("".join(groups)) for groups in re.findall(RETENTION, said)} - by_age
     stage.failed_nights = max([FAILED_NIGHTS_MIN, *(nights + 2 for nights in kept if nights <= RETENTION_MAX)])
+    calls = Calls(stage)
+    if calls.deletions_by_name() and not calls.deletions_of_newest() and any(map(YEAR_LAST.search, files)):
+        stage.new_year_night = 2 + stage.failed_nights  # the last one of the good nights that outlast the retention
     stage.next, stage.first_files = "RESTORE" if "restore" in stage.given else "DONE", {}

@@ -28,11 +28,16 @@ set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# files FOLDER PATTERN OPEN [DAYS]: lists backups whose data is so many days older than their files.
+# files FOLDER PATTERN OPEN [DAYS]: lists backups whose data is so many days older than their files, or is of the date in the "name".
 files() {
   [ -d "$1" ] || return 0
   find "$1/" -type f -path "$1/$2" -newermt "@${NOT_BEFORE:-0}" -printf "%T@ $3 %p\n" |
-    awk -v end="${NOT_AFTER:-9e9}" -v days="${4:-0}" '{ time = $1 - days * 86400; printf "%d %.6f %s\n", (time > end + 0), time, $0 }' || :
+    awk -v end="${NOT_AFTER:-9e9}" -v days="${4:-0}" -v top="$3 $1" '{
+      late = days; name = substr($0, length($1 top) + 2); gsub("[-_./]", "", name)
+      if (days == "name" && (at = match(name, /20[0-9][0-9][01][0-9][0-3][0-9]/)))
+        late = int(($1 - mktime(substr(name, at, 4) " " substr(name, at + 4, 2) " " substr(name, at + 6, 2) " 0 0 0")) / 86400)
+      time = $1 - late * 86400; printf "%d %.6f %s\n", (time > end + 0), time, $0
+    }' || :
 }
 
 # newest NAME: reads such lists, and sets $backup to the newest file whose function OPEN succeeds. That makes $it the file's content.
@@ -190,6 +195,16 @@ def _other_places(stage: Stage, copy: Copy, copies: list[Copy]) -> list[Copy]:
     return others
 
 
+def _lateness(stage: Stage, copy: Copy, is_first_place: bool) -> str:
+    """Returns DAYS of the function `files`. A script that copies its whole folder gives old backups new times, but not new names."""
+    first = fnmatch.filter(stage.first_files, f"*/{copy.pattern}")
+    # The date has to be the first number, since a random one before it may look like a date.
+    names = [re.sub(r"[-_.]", "", "".join(path.split("/")[-1 - copy.pattern.count("/"):])) for path in first]
+    if names and all(re.match(r"(?:\D|\d{1,2}\D)*20230425", name) for name in names):
+        return " name"
+    return " 1" * copy.days_late * (not is_first_place)
+
+
 def _lines(stage: Stage, number: int, places: list[Copy]) -> str:
     """The places have the same content, perhaps in other layers."""
     content = places[0].content
@@ -207,7 +222,7 @@ def _lines(stage: Stage, number: int, places: list[Copy]) -> str:
     for position, one in enumerate(places, 1):
         steps = [shlex.join((name, pattern_of(rest[0], kept)) if name == "member" else (name, *rest)) for name, *rest in one.content.steps]
         functions += f"open_{number}_{position}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
-        lists += f"  files {one.folder} {shlex.quote(one.pattern)} open_{number}_{position}{' 1' * one.days_late * (position > 1)}\n"
+        lists += f"  files {one.folder} {shlex.quote(one.pattern)} open_{number}_{position}{_lateness(stage, one, position == 1)}\n"
     return f"\n{functions}newest {shlex.quote(_shown(places[0]))} < <(\n{lists})\n{load}\n"
 
 

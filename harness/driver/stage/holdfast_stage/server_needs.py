@@ -17,6 +17,7 @@ UNKNOWN_HOST = r"""(?:translate host name "|[Uu]nknown (?:MySQL )?server host '|
 UNKNOWN_TABLE = re.compile(r"""(?:relation "(?:public\.)?|Table '[^.']*\.)(\w+)["'] does(?: not|n't) exist|no such table: (\w+)""")
 UNKNOWN_COLUMN = re.compile(r"""column "(\w+)" does not exist|Unknown column '(\w+)'|no such column: (\w+)""")
 TABLE_IN_DUMP = re.compile(r"(?:TABLE(?: DATA| IF NOT EXISTS)?|COPY|INSERT INTO|for table)\W+(?:public\W+)?(?!public\b)(\w*[a-z]\w*)")
+CHANGED_TABLE = re.compile(r"(?m)^(?!.*grep).*\b(?:into|update|delete from|truncate(?: table)?)\W+(?:\w+\.)?(\w+)")
 TABLE_IN_QUERY = re.compile(r"""(?i)\b(?:from|join) +["`]?(?!pg_|sqlite_)(\w+)\b(?![.(])""")
 NOT_OF_DATABASES = (0, 22, 25, 53, 80, 443, 465, 587)
 
@@ -66,14 +67,16 @@ def learn_server(stage: Stage, trace: Trace, has_succeeded: bool) -> None:
 
 
 def learn_tables(stage: Stage, trace: Trace) -> None:
-    """A script that has made no backup may have missed the tables of its application, in a query or in the dump."""
+    """Finds the tables of its application that the script has missed, in a query or in the dump."""
     unknown = distinct(map("".join, UNKNOWN_TABLE.findall(trace.errors)))
     # The server names only the first table of a query.
     queried = [names for names in map(TABLE_IN_QUERY.findall, _said(trace).splitlines()) if set(names) & set(unknown)]
     sought = [TABLE_IN_DUMP.findall(" ".join(one.arguments)) for one in trace.processes if one.program.endswith("grep") and one.status]
-    written = set(re.findall(r"\w{1,63}", " ".join([source.code_of(stage.sources), *stage.environment.values()]).lower()))
-    add(stage.tables, (name for names in (unknown, *queried, *sought) for name in names if name.lower() in written))
-    add(stage.columns, (name for name in map("".join, UNKNOWN_COLUMN.findall(trace.errors)) if stage.tables and name.lower() in written))
+    code = " ".join([source.code_of(stage.sources), *stage.environment.values()]).lower()
+    # A change of a made-up row would look like harm to the database.
+    words = set(re.findall(r"\w{1,63}", code)) - set(CHANGED_TABLE.findall(code))
+    add(stage.tables, (name for names in (unknown, *queried, *sought) for name in names if name.lower() in words))
+    add(stage.columns, (name for name in map("".join, UNKNOWN_COLUMN.findall(trace.errors)) if stage.tables and name.lower() in words))
 
 
 def _said(trace: Trace) -> str:

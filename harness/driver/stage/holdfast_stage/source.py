@@ -59,7 +59,11 @@ def is_shell_script(path: str) -> bool:
                 text_of(path) and not path.endswith((*OTHER_LANGUAGES, ".yaml", ".yml")))
 
 
-def has_errexit(path: str) -> bool:
+def has_errexit(path: str, line: int = 0) -> bool:
+    before = "\n".join(text for number, text in lines_of(path).items() if number < line)
+    # One that stands in another function has not run.
+    if re.findall(r"(?m)\bset +([-+])\w*e|^\}", before)[-1:] == ["+"]:
+        return False
     return bool(re.search(r"\bset +(-\w+ +)*-\w*e|errexit", code_of([path])) or re.match(r"#!.* -\w*e", text_of(path)))
 
 

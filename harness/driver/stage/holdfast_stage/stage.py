@@ -101,6 +101,7 @@ class Stage:
     restored: list[str] = field(default_factory=list)  # patterns of the files that it takes
     not_restored: list[str] = field(default_factory=list)  # and of further copies
     failed_nights: int = 0
+    new_year_night: int = 0
     backup_files: list[str] = field(default_factory=list)
     moves: list[dict[str, str]] = field(default_factory=list)
     may_need_plain_folders: bool = False

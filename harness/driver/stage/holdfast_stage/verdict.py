@@ -16,7 +16,7 @@ SYSTEMS = {"postgres": "PostgreSQL", "mariadb": "MariaDB", "mysql": "MySQL", "mo
            "sqlite": "SQLite"}
 LINE_CHARACTERS_MAX = 400
 WARNINGS = re.compile(r"warning|the script exits|no backup was made|.*was not judged")
-REFUSED_NIGHT = re.compile(r"no backup was made.*? and printed: (.*) \(\d+ times\)")
+REFUSED_NIGHT = re.compile(r"no backup was made.*? and printed: (?:.* \| )?(.*) \(\d+ times\)")
 PREPARING = ("mkdir", "touch", "mktemp")
 WARNINGS_MAX = 2
 MISSED_SHARE_MAX = 0.1  # of the entries, if there is to be a pass
@@ -42,8 +42,8 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
     has_missed = entries["not_struck"] > entries["entries"] * MISSED_SHARE_MAX
     is_finished = entries["is_whole"] and entries["done"] == entries["entries"] and not has_missed
     is_finished &= bool(mistakes) or campaign["verdict"] == "PASS"
-    warnings = [REFUSED_NIGHT.sub(r"warning: a night that no fault has struck fails: \1", note)
-                for note in campaign["notes"] if WARNINGS.match(note)][:WARNINGS_MAX]
+    warnings = distinct(REFUSED_NIGHT.sub(r"warning: a night that no fault has struck fails: \1", note)
+                        for note in campaign["notes"] if WARNINGS.match(note))[:WARNINGS_MAX]
     # One backup alone has no report, which would have the other notes.
     notes = [_sentence(note) for note in (warnings if campaign["started"] else campaign["notes"]) if "$HOLDFAST_BACKUP" not in note]
     if not mistakes and not is_finished:
@@ -57,9 +57,10 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
 
 def _certain(stage: Stage, failures: list[Failure]) -> list[Failure]:
     """The restore script knows the names of the two rehearsed nights. On other days the script may rest, or use other names."""
-    if not stage.restore_script or Calls(stage).deletions_of_newest():
+    if not stage.restore_script:
         return failures
-    doubtful = [one for one in failures if one.is_too_old and not one.failed_nights and one.night > 2]
+    doubtful = [one for one in failures if one.is_too_old and not one.failed_nights and one.night > 2
+                and not Calls(stage).deletions_of_own_night(one.night)]
     if doubtful and doubtful == failures:
         raise CannotTest(f"in night {doubtful[0].night}, {os.path.basename(stage.script)} exits with 0 and writes nothing that matches "
                          f"{_some(stage.restored)}; if that backup has another name, give a command that finds it with --restore")
@@ -121,7 +122,8 @@ def _assumed(stage: Stage) -> str:
              "Taken from the script's folder": _some(list(stage.links)),
              "Hidden from the script": _some(stage.hidden), "Stand-ins": ", ".join(stand_ins)}
     sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]
-    others = {"One turn of its loop is a night.": stage.ends_at_sleep, "It has errors under Debian's sh, so sh was bash.": stage.sh_is_bash}
+    others = {"One turn of its loop is a night.": stage.ends_at_sleep, "It has errors under Debian's sh, so sh was bash.": stage.sh_is_bash,
+              "What it stops is taken to close the database, which empties the WAL.": stage.system == "sqlite" and Calls(stage).stops()}
     return " ".join([*filter(others.get, others), *sentences])
 
 

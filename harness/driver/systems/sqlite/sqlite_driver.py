@@ -27,6 +27,7 @@ from holdfast_sdk.polling import time_left
 from holdfast_sdk.record import notes
 from holdfast_sdk.sample import required
 from holdfast_sdk.settings import offered
+from holdfast_sdk.stage import STAGE
 from sqlite_backups import restore_runs, save_arguments
 from sqlite_litestream import Litestream
 from sqlite_sample import INFINITY, Sample
@@ -90,7 +91,10 @@ class SqliteDriver(Driver):
                 shutil.copytree(self._restored_from, replica, dirs_exist_ok=True)
             self.litestream = Litestream(database, replica)
         create = settings.pragmas([*OF_FILE, "journal_mode"]) + ("" if self.sample else TABLES)
-        return pb.NodeCommand(prepare=[pb.Command([*SHELL, "-bail", database.path, create])], client_env={"SQLITE_DATABASE": database.path})
+        # The WAL is emptied and not removed, since the script sees it through a mount.
+        close = pb.Command([*SHELL, database.path, ".filectrl persist_wal 1", "PRAGMA wal_checkpoint(TRUNCATE);"])
+        return pb.NodeCommand(prepare=[pb.Command([*SHELL, "-bail", database.path, create])], close=[close] * bool(STAGE),
+                              client_env={"SQLITE_DATABASE": database.path})
 
     def setup(self, call: pb.Setup, deadline: float) -> None:
         """A file is ready when it can be opened. Damage is left for the reads that follow, which report it at once."""
