@@ -121,9 +121,10 @@ class RestoreScript(InFolder):
         self.assertEqual([content.databases for content in contents_of(Path(dump), str(self.folder))], [frozenset()])
 
     def test_only_the_dump_of_a_good_night_may_lack_its_closing_comment(self) -> None:
-        script = restore_script.FUNCTIONS["ends_with"] + '\nit=$0 backup=$0; ends_with "-- Dump completed"'
+        script = restore_script.FUNCTIONS["ends_with"] + '\nit=$0 backup=$0 work=${0%/*}; ends_with "-- Dump completed"'
         for ending, good_until, is_taken in ((b";\n-- Dump completed\n", "", True), (b";\n", "5", True), (b"--\n", "5", True),
-                                             (b";\n", "4", False), (b";\n", "", False), (b",\n", "5", False)):
+                                             (b";\n", "4", False), (b";\n", "", False), (b",\n", "5", False),
+                                             (b";\n/*!40101 SET SQL_", "5", True), (b";\nINSERT INTO", "5", False)):
             dump = self.file("dump", b"INSERT INTO t VALUES (1)" + ending)
             os.utime(dump, (5, 5))
             ended = subprocess.run(["bash", "-c", script, dump], env=os.environ | {"NOT_AFTER": good_until}, check=False)

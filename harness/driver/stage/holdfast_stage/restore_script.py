@@ -61,10 +61,13 @@ FUNCTIONS = {
 }""",
     "has_last_member": "# pg_restore may never end on a tar archive that is cut short.\n"
                        'has_last_member() { [[ $(tar -tf "$it") == *restore.sql ]]; }',
-    "ends_with": r"""# Some programs ignore a failed write of their closing comment, so a good night may end after any statement.
+    "ends_with": r"""# Some programs ignore a failed write of their closing comments, so a good night may end before or amid them.
 ends_with() {
   [[ $(tail -c 300 "$it") == *"$1"* ]] && return
-  [[ $1 != *';' && -n $(find "$backup" ! -newermt "@${NOT_AFTER:-0}") && $(tail -c 300 "$it") =~ (\;|--|\\unrestrict\ [[:alnum:]]+)$ ]]
+  [[ $1 != *';' && -n $(find "$backup" ! -newermt "@${NOT_AFTER:-0}") ]] || return
+  local to
+  if [ -n "$(tail -c 1 "$it")" ]; then to=$(mktemp -p "$work") && sed '${\,^[-/\\],d}' "$it" >"$to" && it=$to; fi
+  [[ $(tail -c 300 "$it") =~ (\;|--|\\unrestrict\ [[:alnum:]]+)$ ]]
 }""",
 }
 CHECKS = {"pg_restore": 'pg_restore -f /dev/null "$it"', "pg-folder": 'pg_restore -f /dev/null "${it%/*}"',
