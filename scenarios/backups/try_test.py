@@ -306,7 +306,7 @@ class Rotation(InFolder):
         self.mend(('.db"', '.db" || exit 1'))
 
     def test_a_copy_of_the_whole_folder_does_not_make_old_backups_new(self) -> None:
-        self.write(f'set -e; {SQLITE} ".backup /srv/new"; mv /srv/new {DATED}.db',
+        self.write(f'set -e; {SQLITE} ".backup /srv/new"; mv /srv/new {DATED}.db; gzip {DATED}.db',
                    'for it in $(ls -r /srv/saved); do rsync "/srv/saved/$it" far:/srv/kept/; done', "find /srv/saved -mtime +1 -delete")
         self.call(0, "try", "backup.sh")
 

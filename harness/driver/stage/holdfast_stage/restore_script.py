@@ -200,7 +200,8 @@ def _other_places(stage: Stage, copy: Copy, copies: list[Copy]) -> list[Copy]:
 
 def _lateness(stage: Stage, copy: Copy, is_first_place: bool) -> str:
     """Returns DAYS of the function `files`. A script that copies its whole folder gives old backups new times, but not new names."""
-    first = fnmatch.filter(stage.first_files, f"*/{copy.pattern}")
+    # The first night has left no dump whose compression has failed.
+    first = fnmatch.filter(stage.first_files, f"*/{copy.pattern}") or fnmatch.filter(stage.first_files, f"*/{copy.pattern}.*")
     # The date has to be the first number, since a random one before it may look like a date.
     names = [re.sub(r"[-_.]", "", "".join(path.split("/")[-1 - copy.pattern.count("/"):])) for path in first]
     if names and all(re.match(r"(?:\D|\d{1,2}\D)*20230425", name) for name in names):
