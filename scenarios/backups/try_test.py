@@ -270,6 +270,10 @@ class Expectations(InFolder):
                    f"psql -qf {DATED} trial", "psql -c 'SELECT max(version) FROM migrations' trial", "dropdb trial")
         self.assertIn("Made-up tables: visits, migrations.", self.find(3, "Owners are not saved.", "--no-owner"))
 
+    def test_the_name_of_one_database_begins_with_that_of_another(self) -> None:
+        self.write("set -e", "for db in shop shop_test; do pg_dump $db | gzip >/srv/saved/${db}_$(date +%F).gz; done")
+        self.assertIn("1 mistake", self.find(3, HIDDEN_DUMP, "pipefail"))
+
     def test_a_script_insists_on_its_user(self) -> None:
         self.write("saver=deploy", '[ "$(id -un)" != "$saver" ] && exit 1', f"pg_dump -O shop >{DATED}")
         self.assertIn("Its user is called: deploy.", self.find(4, "Owners are not saved.", "-O"))

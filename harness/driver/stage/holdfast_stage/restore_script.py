@@ -28,10 +28,11 @@ set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+# $others has tests of `find` that leave out other files with similar names.
 # files FOLDER PATTERN OPEN [DAYS]: lists backups whose data is so many days older than their files, or is of the date in the "name".
 files() {
   [ -d "$1" ] || return 0
-  find "$1/" -type f -path "$1/$2" -newermt "@${NOT_BEFORE:-0}" -printf "%T@ $3 %p\n" |
+  find "$1/" -type f -path "$1/$2" "${others[@]}" -newermt "@${NOT_BEFORE:-0}" -printf "%T@ $3 %p\n" |
     awk -v end="${NOT_AFTER:-9e9}" -v days="${4:-0}" -v top="$3 $1" '{
       late = days; name = substr($0, length($1 top) + 2); gsub("[-_./]", "", name)
       if (days == "name" && (at = match(name, /20[0-9][0-9][01][0-9][0-3][0-9]/)))
@@ -57,7 +58,7 @@ FUNCTIONS = {
     "unzip_all": 'unzip_all() { local to; to=$(mktemp -dp "$work") && unzip -q "$it" -d "$to" && it=$to; }',
     "unstream": 'unstream() { local to; to=$(mktemp -dp "$work") && mbstream -x -C "$to" <"$it" && it=$to; }',
     "member": """member() {
-  it=$(find "$it" -type f -path "$it/$1" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]
+  it=$(find "$it" -type f -path "$it/$1" "${others[@]}" -printf '%T@ %p\\n' | sort -g | tail -n 1 | cut -d' ' -f2-) && [ -n "$it" ]
 }""",
     "has_last_member": "# pg_restore may never end on a tar archive that is cut short.\n"
                        'has_last_member() { [[ $(tar -tf "$it") == *restore.sql ]]; }',
@@ -209,7 +210,19 @@ def _lateness(stage: Stage, copy: Copy, is_first_place: bool) -> str:
     return " 1" * copy.days_late * (not is_first_place)
 
 
-def _lines(stage: Stage, number: int, places: list[Copy]) -> str:
+def _similar_names(stage: Stage, copy: Copy, copies: list[Copy]) -> list[str]:
+    """Returns the patterns of other contents that this one's would take too, as shop_*.sql takes shop_test_*.sql."""
+    def names_of(one: Copy) -> list[str]:
+        return [one.name, *(os.path.basename(step[1]) for step in one.content.steps if step[0] == "member")]
+
+    kept, own = _kept_words(stage), names_of(copy)
+    similar = [name for one in copies if one.content[2:] != copy.content[2:] for name in names_of(one)
+               if any(fnmatch.fnmatch(name, pattern_of(mine, kept)) for mine in own)]
+    patterns = distinct(re.sub(r"\.(gz|zst|xz|bz2|lz4)$", "*", pattern_of(name, kept)) for name in similar)
+    return [pattern for pattern in patterns if not fnmatch.filter(own, pattern)]
+
+
+def _lines(stage: Stage, number: int, places: list[Copy], copies: list[Copy]) -> str:
     """The places have the same content, perhaps in other layers."""
     content = places[0].content
     database = shlex.quote(stage.databases[min(content.databases or [0])])
@@ -222,7 +235,8 @@ def _lines(stage: Stage, number: int, places: list[Copy]) -> str:
              "dump": "${it%/*}" if is_one_folder else "${it%/*/*}"}
     check, load = (Template(text).substitute(words) for text in (CHECKS.get(content.format, ""), LOADS[content.format]))
     kept = _kept_words(stage)
-    functions, lists = "", ""
+    others = " ".join(f"! -name {shlex.quote(pattern)}" for pattern in _similar_names(stage, places[0], copies))
+    functions, lists = f"others=({others})\n", ""
     for position, one in enumerate(places, 1):
         steps = [shlex.join((name, pattern_of(rest[0], kept)) if name == "member" else (name, *rest)) for name, *rest in one.content.steps]
         functions += f"open_{number}_{position}() {{ {' && '.join(filter(None, [*steps, check])) or 'true'}; }}\n"
@@ -260,4 +274,4 @@ def write(stage: Stage, files: dict[str, int], read_ns: int, work_directory: str
     if any("$BUCKETS" in copy.folder for copy in chosen):
         functions.append(': "${BUCKETS:?must name a folder with a copy of each bucket, such as: aws s3 sync s3://NAME FOLDER/NAME}"\n')
     stage.restore_script = "".join([HEAD.replace("{script}", stage.shown(os.path.basename(stage.script))), *functions,
-                                    *(_lines(stage, number, some) for number, some in enumerate(places, 1))])
+                                    *(_lines(stage, number, some, copies) for number, some in enumerate(places, 1))])
