@@ -42,6 +42,8 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     elif not run.succeeded and "pipefail" in code and (cut := [one for one in trace.processes[-LAST_PROGRAMS:] if one.has_lost_reader]):
         advice = (f"under pipefail, {cut[-1].program} fails when its reader ends early, as `grep -q` and `head` do. "
                   "That can happen in production too, so read all: `grep ... >/dev/null`")
+    elif re.search(r"(?i)server does(n't| not) support (SSL|it)", trace.errors):
+        advice = "the server here has no TLS, so give it settings that do not require that"
     elif failed and ODD_NAME.search(last):
         advice = "the sample has names with blanks and capitals, which it has to quote"
     elif stage.next != "RESTORE" and re.search(f"{UNKNOWN_TABLE.pattern}|{UNKNOWN_COLUMN.pattern}", trace.errors):

@@ -30,7 +30,8 @@ def learn_system(stage: Stage, processes: list[Process]) -> None:
     run = distinct(clients.family_of(process.program) for process in processes if "--version" not in process.arguments)
     if len(run) > 1:
         raise CannotTest(f"the script works with {' and '.join(run)}, and a stage has one server; try each part by itself")
-    said = "\n".join([code, stage.data_file, *stage.environment.values(), *(" ".join(process.arguments) for process in processes)])
+    said = "\n".join([code, stage.data_file, *stage.environment.values(), *(" ".join(process.arguments) for process in processes),
+                      *(path for process in processes for path in process.written if layout.DATA_FILE.search(path))])
     counts = {family: len(re.findall(hint, said, re.IGNORECASE)) for family, hint in HINTS.items()}
     family = run[0] if run else max(counts, key=counts.__getitem__) if any(counts.values()) else ""
     if family == "mariadb":
