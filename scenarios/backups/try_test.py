@@ -242,7 +242,10 @@ class RemediesOfShells(InFolder):
         self.mend(("main |", "set -o pipefail; main |"))
 
     def test_the_file_of_a_stopped_application_can_be_copied(self) -> None:
-        self.write("set -e; trap 'systemctl start notes' EXIT; systemctl stop notes", f"cp /srv/notes/notes.db {DATED}.db")
+        others = "cron nginx.service notes.timer"
+        self.write(f"set -e; trap 'systemctl start {others}' EXIT; systemctl --user stop {others}", f"cp /srv/notes/notes.db {DATED}.db")
+        self.assertNotIn("empties the WAL", self.find(3, "The files of a running database are copied.", ".backup"))
+        self.mend(("notes.timer", "notes"))
         self.assertIn("empties the WAL", self.call(0, "try", "backup.sh"))
 
     def test_a_job_fails(self) -> None:

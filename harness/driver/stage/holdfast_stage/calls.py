@@ -85,8 +85,11 @@ class Calls:
         return (self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
                 or (of_library if len(of_library) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
 
-    def stops(self) -> list[Call]:
-        return self.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or self.of("stop")
+    def stops_server(self) -> bool:
+        """Only a rehearsal tells the server from other services."""
+        if self._stage.next == "DONE":
+            return self._stage.stops_server
+        return bool(self.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or self.of("stop"))
 
     def terminals(self) -> list[Call]:
         return [call for call in self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")

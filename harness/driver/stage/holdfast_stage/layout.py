@@ -15,8 +15,10 @@ STAND_INS = {
     "container": "docker docker-compose podman", "kubectl": "kubectl", "service": "systemctl service pg_ctlcluster",
     "remote": "ssh scp", "message": "mail mailx s-nail mutt sendmail ssmtp msmtp logger systemd-cat curl wget",
     "s3": "aws s3cmd rclone mc", "sleep": "sleep", "host": "mountpoint pgrep pidof"}
-# The name of the database's service or container has one of these. SQLite lives in whichever application is named.
+# The name of the database's service or container has one of these. SQLite lives in any service but a bystander.
 SERVICE_WORDS = {"postgres": "postg|pgsql|pgdata|timescale", "mariadb": "mysql|maria", "mongodb": "mongo", "redis": "redis|valkey"}
+BYSTANDERS = (r"(^|[-_])(crond?|anacron|atd|nginx|caddy|traefik|haproxy|varnish|cloudflared|postfix|exim4|fail2ban|rsyslog|sshd?|monit|"
+              r"watchtower|memcached|litestream)([-_][0-9]+)?(\.service)?$|\.(timer|path|mount|socket)$")
 BACKUP_PLACES = ["/srv", "/opt", "/mnt", "/media", "/home", "/var/lib"]
 PORTS = {"postgres": 5432, "mariadb": 3306, "mongodb": 27017, "redis": 6379}
 SOCKETS = {"postgres": "/run/postgresql/.s.PGSQL.5432", "mariadb": "/run/mysqld/mysqld.sock", "redis": "/run/redis/redis-server.sock"}

@@ -223,7 +223,7 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
                                           source.code_of(stage.sources)):
         return None
     may_be_of_restore = "restore" in stage.given and failure.code == "restore.command-fails"
-    if calls.dumps() or calls.stops() or may_be_of_restore or not calls.copies_of_data():
+    if calls.dumps() or calls.stops_server() or may_be_of_restore or not calls.copies_of_data():
         return None
     if stage.family != "redis":
         remedy = "The newest writes are only in the WAL. " + USE_BACKUP if stage.system == "sqlite" else "Stop the server for the copy."

@@ -73,7 +73,8 @@ def learn(stage: Stage, run: Run) -> None:
         else:
             refusals.check_night(stage, run, trace, has_backup)
             _note_writes(stage, run, trace)
-            stage.why_no_crash = _why_no_crash(stage, run, trace)
+            stage.stops_server = any(process.path == run.work_directory + "/command/stop" for process in trace.processes)
+            stage.why_no_crash = _why_no_crash(stage, trace)
             _go_on(stage, run, trace, files)
 
 
@@ -96,11 +97,10 @@ def _needs_stage(stage: Stage, calls: list[Call]) -> bool:
                 or any(call.program in stand_ins for call in calls))
 
 
-def _why_no_crash(stage: Stage, run: Run, trace: Trace) -> str:
+def _why_no_crash(stage: Stage, trace: Trace) -> str:
     if stage.family == "redis":
         return "without an AOF, a crash loses writes by design"
-    stops = any(process.path == run.work_directory + "/command/stop" for process in trace.processes)
-    return "the script stops the server" if stops and not clients.requests_of(stage.family, trace) else ""
+    return "the script stops the server" if stage.stops_server and not clients.requests_of(stage.family, trace) else ""
 
 
 def _note_writes(stage: Stage, run: Run, trace: Trace) -> None:

@@ -95,6 +95,7 @@ class Stage:
     # What the rehearsal has seen.
     sources: list[str] = field(default_factory=list)  # the backup script, and the scripts that it reads or runs
     calls: list[Call] = field(default_factory=list)
+    stops_server: bool = False
     good_messages: list[str] = field(default_factory=list)
     first_files: dict[str, int] = field(default_factory=dict)  # of the first night, with the times of their last changes
     restore_script: str = ""

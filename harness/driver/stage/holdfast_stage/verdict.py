@@ -123,7 +123,7 @@ def _assumed(stage: Stage) -> str:
              "Hidden from the script": _some(stage.hidden), "Stand-ins": ", ".join(stand_ins)}
     sentences = [f"{heading}: {names}." for heading, names in lists.items() if names]
     others = {"One turn of its loop is a night.": stage.ends_at_sleep, "It has errors under Debian's sh, so sh was bash.": stage.sh_is_bash,
-              "What it stops is taken to close the database, which empties the WAL.": stage.system == "sqlite" and Calls(stage).stops()}
+              "What it stops is taken to close the database, which empties the WAL.": stage.system == "sqlite" and stage.stops_server}
     return " ".join([*filter(others.get, others), *sentences])
 
 

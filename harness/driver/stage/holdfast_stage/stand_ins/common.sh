@@ -18,7 +18,13 @@ unknown() { give_up "the script calls \`${stand_in_call:0:200}\`, and Holdfast's
 
 # is_database NAME: succeeds if that service or container is the database.
 is_database() {
-  [[ ${1,,} =~ $stage_service_words|database|(^|[-_])(db|pg)([-_.0-9]|data|$) || " ${stage_database_containers[*]} " == *" $1 "* ]]
+  [[ " ${stage_database_containers[*]} " != *" $1 "* ]] || return 0
+  # Even a bystander may have a database of its own.
+  if [[ ${1,,} =~ $stage_bystanders ]]; then
+    [[ -n ${BASH_REMATCH[2]} && $stage_data_file == *"${BASH_REMATCH[2]}"* ]]
+  else
+    [[ ${1,,} =~ $stage_service_words|database|(^|[-_])(db|pg)([-_.0-9]|data|$) ]]
+  fi
 }
 
 is_stopped() { [ -s "$stage_records/stopped" ]; }
