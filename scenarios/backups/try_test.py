@@ -119,6 +119,7 @@ class Sqlite(InFolder):
                              (f"docker swarm init; {SQLITE} .dump >a", "stand-in for docker does not know the command swarm"),
                              (f"set -o pipefail; {SQLITE} .dump >a; yes | grep -q y", "yes fails when its reader ends early"),
                              (f"set -u; echo failed; {SQLITE} .dump >$tagret", "tagret: unbound variable.*misspelt"),
+                             (f'{SQLITE} ".dump >a', "unexpected EOF.*bash -n"),
                              (f"{SQLITE} .dump >a; logger the backup failed", "reports a failure without any fault"),
                              (f"{SQLITE} .dump | base64 >a", "recognises no backup .*--restore"),
                              (f"{SQLITE} .dump | no-such-packer >a; true", "install no-such-packer")):
@@ -280,6 +281,10 @@ class Expectations(InFolder):
     def test_a_script_insists_on_its_user(self) -> None:
         self.write("saver=deploy", '[ "$(id -un)" != "$saver" ] && exit 1', f"pg_dump -O shop >{DATED}")
         self.assertIn("Its user is called: deploy.", self.find(4, "Owners are not saved.", "-O"))
+
+    def test_a_script_makes_its_own_settings_if_it_is_given_none(self) -> None:
+        self.write('set -eu; if [ -z "${PGHOST:-}" ]; then', "  export PGHOST=db PGDATABASE=shop", "fi", f"pg_dump -O $PGDATABASE >{DATED}")
+        self.assertIn("Led to the server: db.", self.find(5, "Owners are not saved.", "-O"))
 
     def test_other_containers_and_volumes_are_not_the_database(self) -> None:
         self.write("set -e; id=$(docker compose ps -q db); [[ $id =~ ^[0-9a-f]{12}$ ]]",

@@ -77,6 +77,13 @@ def _append(path: str, lines: list[str], is_first: bool = False) -> None:
     _mount(str(copy), path)
 
 
+def _withheld_variables(stage: Stage) -> list[str]:
+    """Returns those of the driver that would keep the script from the branch in which it makes its own settings."""
+    code = source.code_of(stage.sources)
+    return [name for name in ("PGHOST", "PGPORT", "PGUSER")
+            if "save" not in stage.given and re.search(rf"(?s)-[zn] \W*{name}\b.*\n\s*(export +)?{name}=", code)]
+
+
 def _write_settings(stage: Stage, work_directory: str) -> None:
     server, why_no_server = "", ""
     try:
@@ -98,6 +105,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
              "port": str(layout.PORTS.get(stage.family, 0)), "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
     lists = {"names": stage.names, "s3_clients": stage.s3_clients, "database_containers": stage.database_containers,
              "variables": [f"{name}={value}" for name, value in stage.environment.items()],
+             "withheld": _withheld_variables(stage),
              "tracer": [installed.tracer(), *trace.OPTIONS, "-o", work_directory + "/stage/trace"] if is_rehearsal else []}
     Path(PROGRAMS, "settings").write_text("".join([*(f"stage_{name}={shlex.quote(text)}\n" for name, text in texts.items()),
                                                    *(f"stage_{name}=({shlex.join(words)})\n" for name, words in lists.items())]))

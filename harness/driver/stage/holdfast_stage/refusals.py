@@ -48,6 +48,10 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
         advice = "the sample has names with blanks and capitals, which it has to quote"
     elif stage.next != "RESTORE" and re.search(f"{UNKNOWN_TABLE.pattern}|{UNKNOWN_COLUMN.pattern}", trace.errors):
         advice = "`holdfast run --save` with --load gives it the tables of its application"
+    elif re.search(r"\d: (unexpected EOF|syntax error near|syntax error: unexpected)", last):
+        advice = "its shell can't read it, and `bash -n` shows where"
+    elif failed and f"Usage: {failed[-1].program}" in last:
+        advice = f"{failed[-1].program} lacks an argument, so look for an empty variable; --env-file gives it variables"
     elif re.search(r"(?i)usage|\b\$?[12]: (unbound|parameter)", last):
         advice = "its arguments belong into --restore" if stage.next == "RESTORE" else "its arguments follow its name"
     elif unbound := re.search(r"(\w*[a-z]\w*): (unbound variable|parameter not set)", last):

@@ -153,5 +153,6 @@ def _not_tested(stage: Stage, backups: dict[str, Any], command: str, is_finished
              "lifecycle rules of S3": any(call.program in stage.s3_clients for call in stage.calls),
              "errors of the backup's disk": is_finished and "a write or sync fails" in untested,
              "a crash of the server": is_finished and "database crashed" in untested,
+             "a save that fails in the server, or takes minutes": Calls(stage).of(".*-cli", r"\b(bg)?save\b"),
              "power loss": "--durable" not in command or "power lost afterwards" in untested}
     return f"Not tested: {'; '.join(case for case, applies in cases.items() if applies)}."
