@@ -243,11 +243,16 @@ class RemediesOfShells(InFolder):
         self.mend(("main |", "set -o pipefail; main |"))
 
     def test_the_file_of_a_stopped_application_can_be_copied(self) -> None:
-        others = "cron nginx.service notes.timer"
+        others = "cron redis-server nginx.service notes.timer"
         self.write(f"set -e; trap 'systemctl start {others}' EXIT; systemctl --user stop {others}", f"cp /srv/notes/notes.db {DATED}.db")
         self.assertNotIn("empties the WAL", self.find(3, "The files of a running database are copied.", ".backup"))
         self.mend(("notes.timer", "notes"))
         self.assertIn("empties the WAL", self.call(0, "try", "backup.sh"))
+
+    def test_the_application_is_stopped_only_for_its_other_files(self) -> None:
+        self.write("systemctl stop notes redis-server", f"tar -cf {DATED}.tar /srv/notes/uploads", "systemctl start notes redis-server",
+                   f"cp /srv/notes/notes.db {DATED}")
+        self.find(5, "The files of a running database are copied.", ".backup")
 
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
@@ -337,6 +342,15 @@ class Rotation(InFolder):
                    "ls -r /srv/saved/* | tail -n +8 | xargs -r rm")
         self.find(3, "The rotation deletes the newest backup.", "ls -t")
         self.mend(("ls -r", "ls -t"))
+
+    def test_an_array_is_sorted_wrongly_in_january(self) -> None:
+        self.write(f'keep=7; {SQLITE} ".backup /srv/new" && mv /srv/new /srv/saved/$(date +%m-%d-%Y).db || exit',
+                   "mapfile -t all < <(find /srv/saved -type f | sort -r)", 'rm -f "${all[@]:keep}"')
+        self.find(3, "The rotation deletes the newest backup.", "ls -t")
+
+    def test_a_weekend_without_backups_is_no_finding(self) -> None:
+        self.write('[ "$(date +%u)" -lt 6 ] || exit 0', f'{SQLITE} ".backup {DATED}.db"')
+        self.assertRegex(self.call(2, "try", "backup.sh"), "^holdfast: in night 5")
 
     def test_partial_backups_push_the_good_ones_out(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db"; status=$?', "ls -t /srv/saved/*.db | tail -n +6 | xargs -r rm", "exit $status")

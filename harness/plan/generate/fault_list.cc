@@ -353,7 +353,8 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
   });
   if (counted.keeps_only_newest) {
-    entries.push_back(EntryOf(first_part_, 2, Rotation(counted.failed_nights)));
+    // Good nights come before failed ones, which can't be judged if the script rests on some days.
+    entries.push_back(EntryOf(first_part_, counted.failed_nights > 0 ? 1 : 2, Rotation(counted.failed_nights)));
     const std::vector<Drill::Call>& calls = counted.calls.rbegin()->second;
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
       const std::vector<Step> nights = FailedNights(kinds, calls, counted.failed_nights);

@@ -13,6 +13,7 @@ from holdfast_stage.stage import Call, Stage
 ONLY_ASKS = {"--version", "-V", "--help"}
 COPIES = "cp|tar|rsync|zip|gzip|pigz|bzip2|xz|zstd|cat|scp|dd|aws|s3cmd|rclone"
 UPLOADS = "aws|s3cmd|rclone|mc|scp"
+CONTROLS = "systemctl|service|pg_ctlcluster|docker.*"
 DUMPS = r"pg_dump(all)?|pg_basebackup|(mysql|mariadb-)[dp]ump|maria(db-)?backup|mongodump"
 SQLITE_DUMP = r"(?<![\w})*])\.(backup|dump|clone)\b|vacuum into"
 LINES_OF_LOOP = 6
@@ -53,9 +54,10 @@ class Calls:
         return sorted(deletions, key=lambda call: all((call.file, call.line - back) not in looks for back in range(LINES_OF_LOOP)))
 
     def deletions_by_name(self) -> list[Call]:
-        by_time = self.in_text(r"\bls( +-\w+)* +-\w*t|=time|%[TC]|\bstat\b|(m|c|birth)time(?! +\W)")
+        by_time = self.in_text(r"\bls( +-\w+)* +-\w*t|=time|%[TC]|\bstat .*%[YZyzm]|(m|c|birth)time(?! +\W)")
         in_shell = [call for call in self.deletions_by_count() if call not in by_time]
-        return in_shell or ([] if by_time else self.deletions_in_other_languages()[:1])
+        sorts = self.in_text(r"\b(ls|find)\b.*\| *sort\b") if self._stage.new_year_night else []
+        return in_shell or ([] if by_time else self.deletions_in_other_languages()[:1] or sorts)
 
     def deletions_of_own_night(self, night: int) -> list[Call]:
         """Returns those that explain why this night has left no new backup. In the first week, the script may rest instead."""
@@ -82,14 +84,22 @@ class Calls:
     def copies_of_data(self) -> list[Call]:
         names = [os.path.basename(self._stage.data_file), *(os.path.dirname(str(mount["target"])) for mount in self._stage.mounts)]
         of_library = [] if self.in_text(r"(?i)\.backup\([^)]|iterdump|vacuum into") else self.in_text(r"\bshutil\.copy|copyFile\w*\(")
-        return (self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"])) or self.of("tar|rsync|cp")
+        naming = self.of(COPIES, "|".join([*(re.escape(name) for name in names if name), r"\.rdb|/node-1/"]))
+        # The folder of SQLite's file has others, such as uploads.
+        return (sorted(naming, key=lambda call: not any(names[0] in word and "exclude" not in word for word in call.arguments))
+                or self.of("tar|rsync|cp")
                 or (of_library if len(of_library) == 1 else []) or self.in_text(rf"< *\S*{re.escape(names[0] or '.rdb')}"))
 
-    def stops_server(self) -> bool:
-        """Only a rehearsal tells the server from other services."""
-        if self._stage.next == "DONE":
-            return self._stage.stops_server
-        return bool(self.of("systemctl|service|pg_ctlcluster|docker.*", r"\b(stop|down)\b") or self.of("stop"))
+    def reads_stopped_server(self) -> bool:
+        """Only a rehearsal tells the server from other services, and the order of the calls."""
+        stops, starts = self.of(CONTROLS, r"\b(stop|down)\b"), self.of(CONTROLS, r"\b((re)?start|up)\b")
+        if self._stage.next != "DONE":
+            return bool(stops or self.of("stop"))
+        earlier = [call for call in self.before(self.reader()) if call in stops + starts]
+        return self._stage.stops_server and all(call in stops for call in earlier[-1:])
+
+    def before(self, call: Call) -> list[Call]:
+        return self.all[:self.all.index(call)] if call in self.all else []
 
     def terminals(self) -> list[Call]:
         return [call for call in self.of("docker.*|podman|ssh", r"^((?!dump|cli).)*(^| )(?-i:-i?tt?i?|--tty) ")

@@ -17,8 +17,8 @@ STAND_INS = {
     "s3": "aws s3cmd rclone mc", "sleep": "sleep", "host": "mountpoint pgrep pidof"}
 # The name of the database's service or container has one of these. SQLite lives in any service but a bystander.
 SERVICE_WORDS = {"postgres": "postg|pgsql|pgdata|timescale", "mariadb": "mysql|maria", "mongodb": "mongo", "redis": "redis|valkey"}
-BYSTANDERS = (r"(^|[-_])(crond?|anacron|atd|nginx|caddy|traefik|haproxy|varnish|cloudflared|postfix|exim4|fail2ban|rsyslog|sshd?|monit|"
-              r"watchtower|memcached|litestream)([-_][0-9]+)?(\.service)?$|\.(timer|path|mount|socket)$")
+BYSTANDERS = ("crond?|anacron|atd|nginx|caddy|traefik|haproxy|varnish|cloudflared|postfix|exim4|fail2ban|rsyslog|sshd?|monit|watchtower|"
+              "memcached|litestream")
 BACKUP_PLACES = ["/srv", "/opt", "/mnt", "/media", "/home", "/var/lib"]
 PORTS = {"postgres": 5432, "mariadb": 3306, "mongodb": 27017, "redis": 6379}
 SOCKETS = {"postgres": "/run/postgresql/.s.PGSQL.5432", "mariadb": "/run/mysqld/mysqld.sock", "redis": "/run/redis/redis-server.sock"}
@@ -32,6 +32,12 @@ def data_folder(stage: Stage) -> str:
     if stage.system == "postgres":
         return f"/var/lib/postgresql/{installed.postgres_major()}/main"
     return "/var/lib/mysql" if stage.family == "mariadb" else os.path.dirname(stage.data_file) or f"/var/lib/{stage.system}"
+
+
+def bystanders(stage: Stage) -> str:
+    """Returns a pattern for services that do not hold the database. Its second group is their program."""
+    servers = "|redis|valkey|postgres|postgresql|mysqld?|mariadb|mongod?b?" * (stage.system == "sqlite")
+    return rf"(^|[-_])({BYSTANDERS}{servers})(-server)?([-_][0-9]+)?(\.service)?$|\.(timer|path|mount|socket)$"
 
 
 def _mounts(stage: Stage) -> list[tuple[str, str]]:

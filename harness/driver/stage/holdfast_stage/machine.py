@@ -101,7 +101,7 @@ def _write_settings(stage: Stage, work_directory: str) -> None:
              "asks_last_save": "yes" * bool(re.search("(?i)last_?save", source.code_of(stage.sources))),
              "has_dump": "yes" * bool(re.search(DUMPS + "|--rdb", source.code_of(stage.sources))),
              "account": stage.account, "service_words": layout.SERVICE_WORDS.get(stage.family, "."),
-             "bystanders": layout.BYSTANDERS,
+             "bystanders": layout.bystanders(stage),
              "port": str(layout.PORTS.get(stage.family, 0)), "why_no_s3": why_no_server, "is_rehearsal": "yes" * is_rehearsal}
     lists = {"names": stage.names, "s3_clients": stage.s3_clients, "database_containers": stage.database_containers,
              "variables": [f"{name}={value}" for name, value in stage.environment.items()],

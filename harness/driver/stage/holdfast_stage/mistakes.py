@@ -158,9 +158,7 @@ def _spoilt(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
         return Mistake(deletion, "Failed nights delete the last good backup.",
                        f"after a row of nights in which {failure.fault}, {failure.outcome()}", DELETE_LATER)
     title, cost = "A failed night spoils the last good backup.", f"{failure.fault}, and then {failure.outcome()}"
-    reader = calls.reader()
-    before = calls.all[:calls.all.index(reader)] if reader in calls.all else []
-    if removals := [call for call in before if call in others and call not in by_age]:
+    if removals := [call for call in calls.before(calls.reader()) if call in others and call not in by_age]:
         return Mistake(removals[-1], title, cost, DELETE_LATER)
     if "restore" in stage.given:
         title = "After a failed night, the restore does not find a good backup."
@@ -223,7 +221,7 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
                                           source.code_of(stage.sources)):
         return None
     may_be_of_restore = "restore" in stage.given and failure.code == "restore.command-fails"
-    if calls.dumps() or calls.stops_server() or may_be_of_restore or not calls.copies_of_data():
+    if calls.dumps() or calls.reads_stopped_server() or may_be_of_restore or not calls.copies_of_data():
         return None
     if stage.family != "redis":
         remedy = "The newest writes are only in the WAL. " + USE_BACKUP if stage.system == "sqlite" else "Stop the server for the copy."

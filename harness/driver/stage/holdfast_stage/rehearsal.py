@@ -134,7 +134,6 @@ def _go_on(stage: Stage, run: Run, trace: Trace, files: dict[str, int]) -> None:
     by_age = {int(days) for days in re.findall(r"-[mc]time \+(\d+)", said)}
     kept = {int("".join(groups)) for groups in re.findall(RETENTION, said)} - by_age
     stage.failed_nights = max([FAILED_NIGHTS_MIN, *(nights + 2 for nights in kept if nights <= RETENTION_MAX)])
-    calls = Calls(stage)
-    if calls.deletions_by_name() and not calls.deletions_of_newest() and any(map(YEAR_LAST.search, files)):
+    if not Calls(stage).deletions_of_newest() and any(map(YEAR_LAST.search, files)):
         stage.new_year_night = 2 + stage.failed_nights  # the last one of the good nights that outlast the retention
     stage.next, stage.first_files = "RESTORE" if "restore" in stage.given else "DONE", {}

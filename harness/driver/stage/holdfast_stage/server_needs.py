@@ -32,7 +32,11 @@ def learn_system(stage: Stage, processes: list[Process]) -> None:
         raise CannotTest(f"the script works with {' and '.join(run)}, and a stage has one server; try each part by itself")
     said = "\n".join([code, stage.data_file, *stage.environment.values(), *(" ".join(process.arguments) for process in processes),
                       *(path for process in processes for path in process.written if layout.DATA_FILE.search(path))])
-    counts = {family: len(re.findall(hint, said, re.IGNORECASE)) for family, hint in HINTS.items()}
+    # A script may stop other services than the one whose files it copies.
+    for text in (re.sub(r"(?m)\b(systemctl|service|docker)\b[^;&\n]* (stop|start)\b[^;&\n]*", "", said), said):
+        counts = {family: len(re.findall(hint, text, re.IGNORECASE)) for family, hint in HINTS.items()}
+        if any(counts.values()):
+            break
     family = run[0] if run else max(counts, key=counts.__getitem__) if any(counts.values()) else ""
     if family == "mariadb":
         version = installed.output_of(installed.find("mysqld"), "--version")

@@ -61,9 +61,12 @@ def _certain(stage: Stage, failures: list[Failure]) -> list[Failure]:
         return failures
     doubtful = [one for one in failures if one.is_too_old and not one.failed_nights and one.night > 2
                 and not Calls(stage).deletions_of_own_night(one.night)]
-    if doubtful and doubtful == failures:
+    # Such a day may also follow a failed night, and passes for a good one.
+    doubtful += [one for one in failures if doubtful and one.outlasts_failed_night]
+    if doubtful and len(doubtful) == len(failures):
         raise CannotTest(f"in night {doubtful[0].night}, {os.path.basename(stage.script)} exits with 0 and writes nothing that matches "
-                         f"{_some(stage.restored)}; if that backup has another name, give a command that finds it with --restore")
+                         f"{_some(stage.restored)}; if that backup has another name, give a command that finds it with --restore, "
+                         "and if it rests on that day, leave the choice of days to cron")
     return [one for one in failures if one not in doubtful]
 
 
@@ -73,8 +76,7 @@ def _independent(stage: Stage, failures: list[Failure]) -> list[tuple[str, Mista
     found: dict[object, tuple[str, Mistake]] = {}
     for failure in failures:
         # What one failed night spoils, many do too, and what is wrong anyway is also wrong in the night after one.
-        may_repeat = failure.failed_nights > 1 or (failure.failed_nights and not failure.fault)
-        if not may_repeat or all(code != failure.code for code, _ in found.values()):
+        if not failure.outlasts_failed_night or all(code != failure.code for code, _ in found.values()):
             mistake = mistake_of(stage, failure)
             found.setdefault((mistake.call.place, mistake.title), (failure.code, mistake))
     located = {(code, one.call.restores) for code, one in found.values() if one.call.line}
