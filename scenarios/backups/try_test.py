@@ -254,6 +254,10 @@ class RemediesOfShells(InFolder):
                    f"cp /srv/notes/notes.db {DATED}")
         self.find(5, "The files of a running database are copied.", ".backup")
 
+    def test_a_daemon_does_not_hold_up_the_rehearsal(self) -> None:
+        self.write("docker compose >/dev/null && setsid -f tail -f /dev/null &>/dev/null", f"cp /srv/notes/notes.db {DATED}.db")
+        self.find(3, "The files of a running database are copied.", ".backup")
+
     def test_a_job_fails(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" &', "wait")
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
@@ -309,6 +313,10 @@ class Rotation(InFolder):
 
     def test_a_dump_whose_compression_fails_is_still_a_backup(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db" || exit', f"gzip {DATED}.db", "find /srv/saved -type f -mtime +3 -delete")
+        self.call(0, "try", "backup.sh")
+
+    def test_an_uncompressed_dump_is_found_if_its_name_ends_with_the_date(self) -> None:
+        self.write(f'{SQLITE} ".backup {DATED}" || exit', f"gzip {DATED}", "echo done")
         self.call(0, "try", "backup.sh")
 
     def test_old_backups_are_deleted_before_the_new_one_is_packed(self) -> None:

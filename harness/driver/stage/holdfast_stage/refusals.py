@@ -43,6 +43,8 @@ def refusal(stage: Stage, run: Run, trace: Trace, what: str, advice: str = "") -
     elif not run.succeeded and "pipefail" in code and (cut := [one for one in trace.processes[-LAST_PROGRAMS:] if one.has_lost_reader]):
         advice = (f"under pipefail, {cut[-1].program} fails when its reader ends early, as `grep -q` and `head` do. "
                   "That can happen in production too, so read all: `grep ... >/dev/null`")
+    elif names := [name for one in trace.processes[-LAST_PROGRAMS:] if one.program == "printenv" and one.status for name in one.arguments]:
+        advice = f"--env-file gives it {names[-1]}, which printenv has not found"
     elif re.search(r"(?i)server does(n't| not) support (SSL|it)", trace.errors):
         advice = "the server here has no TLS, so give it settings that do not require that"
     elif failed and ODD_NAME.search(last):
@@ -71,6 +73,8 @@ def _how_to_get(stage: Stage, program: str) -> str:
     libraries = [path for path in stage.files if path.endswith((".sh", ".bash"))]
     if libraries and not clients.family_of(program):
         return f"put {os.path.basename(libraries[0])} beside it if that defines {program}, or else install that program"
+    if program.endswith(".sh"):
+        return "put that script there"
     return f"install {program}, or name its folder with --programs"
 
 
@@ -84,7 +88,7 @@ def check_night(stage: Stage, run: Run, trace: Trace, has_backup: bool) -> None:
     when = " in its second night" if stage.next == "SECOND_NIGHT" else ""
     if not run.succeeded or MISSING_PROGRAM.search(trace.errors):
         raise refusal(stage, run, trace, f"fails{when} without any fault",
-                      "--env-file, --database and --system correct what Holdfast has assumed")
+                      "if it works in production, --env-file, --database and --system correct what Holdfast has assumed")
     if not _has_touched_server(stage, run, trace):
         raise refusal(stage, run, trace, f"succeeds{when} without touching the server under test", "--system and --database name it")
     if re.search(r"(?i)access denied|can't connect|unknown database|FATAL:|could not (connect|translate)|WRONGPASS|NOAUTH|auth\w* failed",

@@ -192,7 +192,8 @@ def _other_places(stage: Stage, copy: Copy, copies: list[Copy]) -> list[Copy]:
     content = copy.content
     others = [_narrowed(stage, one) for one in copies if one.is_rotated and not copy.is_rotated and one.is_remote == copy.is_remote
               and one.content._replace(steps=content.steps) == content and one[:2] != copy[:2]]
-    plain = re.fullmatch(r"(.*[^*])\.(gz|zst|xz|bz2|lz4)", copy.pattern)
+    # A pattern that ends with the date must not take the compressed files too.
+    plain = re.fullmatch(r"(.*)\.(gz|zst|xz|bz2|lz4)", re.sub(r"\*(?=\.\w+$)", "*[0-9][0-9]", copy.pattern))
     packed = [os.path.basename(word) for call in stage.calls if re.fullmatch(COMPRESSORS, call.program) for word in call.arguments]
     if plain and content.steps and content.steps[0][0] == "through" and fnmatch.filter(packed, os.path.basename(plain[1])):
         others.append(copy._replace(pattern=plain[1], content=content._replace(steps=content.steps[1:])))
