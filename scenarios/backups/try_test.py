@@ -316,8 +316,13 @@ class Rotation(InFolder):
         self.call(0, "try", "backup.sh")
 
     def test_an_uncompressed_dump_is_found_if_its_name_ends_with_the_date(self) -> None:
-        self.write(f'{SQLITE} ".backup {DATED}" || exit', f"gzip {DATED}", "echo done")
+        self.write(f'{SQLITE} ".backup {DATED}" || exit', f"gzip {DATED}", f"sha256sum {DATED}.gz >{DATED}.gz.sha256", "echo done")
         self.call(0, "try", "backup.sh")
+
+    def test_files_beside_a_backup_are_not_taken_for_it(self) -> None:
+        self.write(f'set -e; {SQLITE} ".backup {DATED}"', f"md5sum {DATED} >{DATED}.md5", f"date >{DATED}-done")
+        self.call(0, "try", "backup.sh")
+        self.assertIn("! -name '*-done'", (self.folder / "holdfast-out/restore.sh").read_text())
 
     def test_old_backups_are_deleted_before_the_new_one_is_packed(self) -> None:
         deletion = "find /srv/saved -type f -mtime +3 -delete\n"
@@ -359,6 +364,10 @@ class Rotation(InFolder):
     def test_a_weekend_without_backups_is_no_finding(self) -> None:
         self.write('[ "$(date +%u)" -lt 6 ] || exit 0', f'{SQLITE} ".backup {DATED}.db"')
         self.assertRegex(self.call(2, "try", "backup.sh"), "^holdfast: in night 5")
+
+    def test_a_verdict_names_the_nights_that_it_has_not_judged(self) -> None:
+        self.write('[ "$(date +%u)" -lt 6 ] || exit 0', f'{SQLITE} ".backup {DATED}.db"', "echo done")
+        self.assertIn("several nights in a row, since", " ".join(self.call(1, "try", "backup.sh").split()))
 
     def test_partial_backups_push_the_good_ones_out(self) -> None:
         self.write(f'{SQLITE} ".backup {DATED}.db"; status=$?', "ls -t /srv/saved/*.db | tail -n +6 | xargs -r rm", "exit $status")

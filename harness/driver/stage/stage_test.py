@@ -16,6 +16,7 @@ from holdfast_stage.formats import contents_of
 from holdfast_stage.mistakes import mistake_of
 from holdfast_stage.names import pattern_of
 from holdfast_stage.places import written_calls
+from holdfast_stage.refusals import ALARM
 from holdfast_stage.stage import CannotTest, Stage
 from holdfast_stage.trace import Process, Trace
 
@@ -68,6 +69,12 @@ class Lines(InFolder):
                                    b"ls | tail -n +8\nls -t | head -n -7\n")
         self.assertEqual([call.line for call in Calls(Stage(sources=[script])).deletions_of_newest()], [5, 6])
 
+    def test_neither_an_age_nor_a_list_for_the_log_is_a_deletion_by_name(self) -> None:
+        for text, count in ((b"if f.stat().st_mtime < cutoff: f.unlink()", 0), (b"ls | sort >index\nfind . -mtime +7 | xargs rm", 0),
+                            (b"all=($(ls | sort))\nrm ${all[@]:7}", 1), (b"all() {\nls | sort -r\n}\nall | sed 1,7d | xargs rm", 1)):
+            stage = Stage(sources=[self.file(f"{len(text)}.sh", text)], new_year_night=7)
+            self.assertEqual(len(Calls(stage).deletions_by_name()), count, text)
+
     def test_of_two_equal_lines_neither_is_named(self) -> None:
         script = self.file("a.sh", b"gzip $a\ngzip $b\n")
         self.assertEqual(source.locate("gzip", ["x"], [script]), (script, 0))
@@ -108,6 +115,12 @@ class Remedies(InFolder):
     def test_an_exclusion_is_blamed_only_for_its_own_table(self) -> None:
         for table, remedy in (("visits", "Leave out `-T`."), ("orders", "")):
             self.assertEqual(self.remedy_of("restore.object-missing", f"{table} is missing", "pg_dump -T visits shop"), remedy)
+
+
+class Alarms(unittest.TestCase):
+    def test_a_count_of_no_failures_is_none(self) -> None:
+        for text, is_alarm in (("0 backup failed", False), ("2 saved (0 backup failed)", False), ("db-0 backup failed", True)):
+            self.assertEqual(bool(ALARM.search(text)), is_alarm, text)
 
 
 class RestoreScript(InFolder):

@@ -54,9 +54,12 @@ class Calls:
         return sorted(deletions, key=lambda call: all((call.file, call.line - back) not in looks for back in range(LINES_OF_LOOP)))
 
     def deletions_by_name(self) -> list[Call]:
-        by_time = self.in_text(r"\bls( +-\w+)* +-\w*t|=time|%[TC]|\bstat .*%[YZyzm]|(m|c|birth)time(?! +\W)")
+        by_time = self.in_text(r"\bls( +-\w+)* +-\w*t|=time|%[TC]|\bstat .*%[YZyzm]|(?<!-)(m|c|birth)time")
         in_shell = [call for call in self.deletions_by_count() if call not in by_time]
-        sorts = self.in_text(r"\b(ls|find)\b.*\| *sort\b") if self._stage.new_year_night else []
+        # A sorted list may be only for the log.
+        lists = r"\bxargs\b.*\brm\b|\brm .*(@]|\$\(|`)" + r"|\brm .*\$" * bool(self.in_text(r"\bwhile .*read|\bfor .*(\(|\[@])"))
+        deletes_list = self.in_text(rf"^(?!.*(-[mc](time|min)|\btrap)\b).*({lists})")
+        sorts = self.in_text(r"\b(ls|find)\b.*\| *sort\b") if self._stage.new_year_night and deletes_list else []
         return in_shell or ([] if by_time else self.deletions_in_other_languages()[:1] or sorts)
 
     def deletions_of_own_night(self, night: int) -> list[Call]:

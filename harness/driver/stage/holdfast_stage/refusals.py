@@ -13,7 +13,7 @@ from holdfast_stage.trace import Trace
 
 COMPLAINT = re.compile(r"error|fatal|denied|fail|unknown|no such|not |usage", re.IGNORECASE)
 ENDS_SCRIPT = re.compile(r"unbound variable|parameter not set|[Ss]yntax error|^[\w.]+Error: ")
-ALARM = re.compile(r"(?im)^.*((?<!\b0 )(?<!\bno )\b(backup|dump|verification|check) (has )?failed\b"
+ALARM = re.compile(r"(?im)^.*((?<![^\w-]0 )(?<!^0 )(?<!\bno )\b(backup|dump|verification|check) (has )?failed\b"
                    r"(?!\W*(0|no|none|false)\b|: *$)|/fail\b)")
 UPLOADING = {"cp", "put", "sync", "copy", "copyto", "move", "mv", "rcat"}
 MISSING_PROGRAM = re.compile(r"([\w./+-]+): (?:command )?not found$|env: .([\w.+-]+).: No such file", re.MULTILINE)

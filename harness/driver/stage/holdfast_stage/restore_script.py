@@ -17,6 +17,7 @@ from holdfast_stage.stage import CannotTest, Stage, distinct
 
 BYTES_MIN = 1024  # No backup of the sample is smaller.
 COMPRESSORS = "gzip|pigz|[pl]?bzip2|xz|zstd|lz4"
+COMPANIONS = ["*.md5", "*.sha[0-9]*", "*.*sum", "*.sig", "*.log", "*.json", "*.txt"]  # They are named after a backup, and are newer.
 INCREMENTAL = r"(\S*backup|innobackupex) (.* )?--incremental|pg_basebackup (.* )?-i "
 
 HEAD = r"""#!/bin/bash
@@ -72,7 +73,8 @@ ends_with() {
 }""",
 }
 CHECKS = {"pg_restore": 'pg_restore -f /dev/null "$it"', "pg-folder": 'pg_restore -f /dev/null "${it%/*}"',
-          "rdb": '@system-check-rdb "$it" >/dev/null', "sqlite-file": '[ -s "$it" ]'}
+          "rdb": '@system-check-rdb "$it" >/dev/null', "sqlite-file": 'cmp -sn 15 "$it" <<<"SQLite format 3"',
+          "mongo-archive": r"""cmp -sn 4 "$it" <<<$'\x6d\xe2\x99\x81'"""}
 # A dump with --clean drops what a new server lacks, and one of the whole server makes what a new server has.
 PSQL = r"""LC_ALL=C psql -Xq -o /dev/null -d @connected -f "$it" 2>"$work/errors"
 grep -nE '^(DROP|CREATE (ROLE|DATABASE)|ALTER .* DROP|SELECT pg_catalog.lo_unlink)' "$it" |
@@ -220,6 +222,10 @@ def _similar_names(stage: Stage, copy: Copy, copies: list[Copy]) -> list[str]:
     similar = [name for one in copies if one.content[2:] != copy.content[2:] for name in names_of(one)
                if any(fnmatch.fnmatch(name, pattern_of(mine, kept)) for mine in own)]
     patterns = distinct(re.sub(r"\.(gz|zst|xz|bz2|lz4)$", "*", pattern_of(name, kept)) for name in similar)
+    stems = [re.sub(r"\.(gz|zst|xz|bz2|lz4)$", "", pattern_of(mine, kept)) for mine in own]
+    if open_ended := tuple(stem for stem in stems if stem.endswith("*")):
+        rehearsed = (pattern_of(os.path.basename(path), kept) for path in stage.first_files)
+        patterns = distinct([*patterns, *COMPANIONS, *(one for one in rehearsed if one.startswith(open_ended) and "*" not in one[-3:])])
     return [pattern for pattern in patterns if not fnmatch.filter(own, pattern)]
 
 

@@ -30,7 +30,9 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
 
     is_staged = stage.next == "DONE"
     stage.calls = stage.calls if is_staged else places.written_calls(stage)
-    found = _independent(stage, _certain(stage, [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)]))
+    met = [Failure(*failures[i:i + 3]) for i in range(0, len(failures), 3)]
+    certain = _certain(stage, met)
+    found = _independent(stage, certain)
     mistakes = [{"file": shown(one.call.file) or "--restore", "line": one.call.line, "title": one.title, "code": code,
                  "cost": shown(_sentence(one.cost)), "remedy": shown(one.remedy)} for code, one in found]
     result = _counted(len(mistakes), "mistake") if mistakes else "no mistake found"
@@ -50,6 +52,8 @@ def verdict(stage: Stage, campaign: dict[str, Any], failures: list[dict[str, Any
         result = "no mistake found so far" if "save" in stage.given else "no verdict"
         why = "Many faults did not strike, since the script does other things each night." if has_missed else "The list is not finished."
         notes.insert(0, why if campaign["verdict"] == "PASS" else campaign["headline"])
+    if len(certain) < len(met):
+        notes.append("Not judged: several nights in a row, since some days leave no backup under the rehearsed name.")
     notes += [_assumed(stage), _tested(stage, campaign, backups), _not_tested(stage, backups, campaign["command"], is_finished)]
     return {"headline": shown(f"{name}: {result}"), "setting": shown(_setting(stage, campaign["notes"])),
             "mistakes": mistakes, "notes": [shown(note) for note in notes if note], "is_finished": is_finished}
