@@ -7,7 +7,7 @@ names it until it has one.
 from __future__ import annotations
 
 import itertools
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from postgres_cluster import Connection, query
 
@@ -76,7 +76,7 @@ def identity(catalog: str, number: str, column: str = "0") -> str:
 OPERATORS = "operators"  # This attribute lists those that an object uses, unless they are built in.
 FIRST_OWN = 16384  # Objects with lower numbers come from initdb.
 _IS_SHOWN_RELATION = """relkind NOT IN ('t', 'c') AND relpersistence != 't' AND relnamespace != 'pg_toast'::regnamespace
-  AND t.oid NOT IN (SELECT indexrelid FROM pg_index WHERE NOT indisvalid AND relkind = 'i')"""
+  AND (relkind != 'i' OR t.oid NOT IN (SELECT indexrelid FROM pg_index WHERE NOT indisvalid))"""
 _TYPE_OF_RELATION = "(SELECT reltype FROM pg_class WHERE oid = attrelid AND relkind = 'c')"
 _HAS_MADE_UP_NAME = """rtrim(conname, '0123456789') = (SELECT format('%s_%s_not_null', relname, attname)
   FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE c.oid = conrelid AND attnum = conkey[1])"""
@@ -206,18 +206,22 @@ def _operators(catalog: str, numbers: str = "t.oid") -> dict[str, str]:
       WHERE classid = '{catalog}'::regclass AND objid IN ({numbers}) AND refclassid = 'pg_operator'::regclass)"""}
 
 
+def _unless_of_initdb(texts: dict[str, str]) -> dict[str, str]:
+    """Of initdb's relations only the access lists are compared, and its views would take as long as all the rest."""
+    return {name: f"CASE WHEN t.oid >= {FIRST_OWN} THEN {text} END" for name, text in texts.items()}
+
+
 # What is read in place of a column, or, under another name, in addition. These come first in a value.
 SHOWN_AS = {
-    "pg_class": {
-        # Of initdb's relations only the access lists are compared, and the texts of its views take as long as all the rest.
-        "definition": f"CASE WHEN t.oid < {FIRST_OWN} THEN NULL WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(t.oid) "
+    "pg_class": _unless_of_initdb({
+        "definition": "CASE WHEN relkind IN ('v', 'm') THEN pg_get_viewdef(t.oid) "
                       "WHEN relkind IN ('i', 'I') THEN pg_get_indexdef(t.oid) END",
         "columns": _column_order("t.oid"),
         "reltoastrelid": f"(SELECT {_sorted('toast.reloptions')} FROM pg_class toast WHERE toast.oid = t.reltoastrelid)",
         "disabled triggers of constraints":
             "nullif((SELECT count(*) FROM pg_trigger WHERE tgrelid = t.oid AND tgisinternal AND tgenabled != 'O'), 0)",
         **_operators("pg_rewrite", "SELECT oid FROM pg_rewrite WHERE ev_class = t.oid AND rulename = '_RETURN'"),
-    },
+    }),
     "pg_attribute": {
         "atttypid": "format_type(atttypid, atttypmod)",
         # PostgreSQL 17.12 stamps each column with a number that a dump does not keep.
@@ -259,6 +263,7 @@ SCOPES = {"pg_attrdef": "adrelid", "pg_index": "indrelid", "pg_partitioned_table
           "pg_policy": "polrelid", "pg_statistic_ext": "stxrelid", "pg_publication_rel": "prrelid", "pg_class": "t.oid",
           "pg_attribute": "attrelid", "pg_trigger": "tgrelid", "pg_rewrite": "ev_class"}
 
+_UNION = "\nUNION ALL "
 COLUMNS = """
 SELECT relname::text, attname::text, format_type(atttypid, NULL), key.pktable::text, key.fkcols[1]
 FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0
@@ -323,9 +328,14 @@ class Reading:
         self.columns = [Column(*row) for row in query(connection, COLUMNS)]
         self.unread = sorted({column.catalog for column in self.columns} - set(READ) - EXCLUDED_NAMES)
         self.attributes: dict[str, dict[str, str]] = {}  # the type of each, by catalog and name
-        self.sql = "\nUNION ALL ".join(self._select(name, catalogs[name], list(columns))
-                                       for name, columns in itertools.groupby(self.columns, lambda column: column.catalog)
-                                       if name in catalogs)
+        self._probes: list[str] = []  # Each gives the name of its catalog if that may have rows to read.
+        self._selects = {name: self._select(name, catalogs[name], list(columns))
+                         for name, columns in itertools.groupby(self.columns, lambda column: column.catalog) if name in catalogs}
+        self.sql = _UNION.join(self._selects.values())
+
+    def rows(self, connection: Connection) -> list[Any]:
+        """Returns the result of `sql`, if no object is made meanwhile. Most of its time would go to plans for catalogs without rows."""
+        return query(connection, _UNION.join(self._selects[name] for (name,) in query(connection, _UNION.join(self._probes))))
 
     def _select(self, name: str, catalog: Catalog, columns: list[Column]) -> str:
         read = [column for column in columns if not column.is_excluded() and column.name not in catalog.uses.split()]
@@ -339,16 +349,18 @@ class Reading:
         if name in ("pg_namespace", "pg_description", "pg_seclabel"):
             is_wanted += " OR (o.class, o.number) = ('pg_namespace'::regclass, 2200)"
         # Of what initdb or an extension has made, only the access lists count that somebody has changed since.
-        is_as_made = "false"
+        is_as_made, may_be_wanted = "false", is_wanted
         if catalog.access and name in OF_DATABASE:
             (access,) = (column.name for column in read if column.type == "aclitem[]")
             is_as_made = f"""({access} IS NULL OR (SELECT first @> {access} AND first <@ {access} FROM coalesce((SELECT initprivs
               FROM pg_init_privs WHERE (objoid, classoid, objsubid) = (o.number, o.class, o.part)), acldefault({catalog.access})) first))"""
             is_wanted += f" OR NOT {is_as_made}"
+            may_be_wanted += f" OR {access} IS NOT NULL"
         if self._only:
-            is_wanted = f"(o.class, o.number) IN ({self._only})"
+            is_wanted = may_be_wanted = f"(o.class, o.number) IN ({self._only})"
+        source = f"""{name} t, LATERAL (SELECT {catalog.about or f"'{name}'::regclass, t.oid, 0"}) o(class, number, part)"""
+        self._probes.append(f"SELECT '{name}' WHERE EXISTS (SELECT FROM {source} WHERE {may_be_wanted})")
         return f"""SELECT '{name}', concat_ws(' ', o.class, o.number, o.part), p.class || ' ' || nullif(p.number, 0) || ' 0',
             o.number < {FIRST_OWN}, {is_as_made}, coalesce({catalog.name}, {identity('o.class', 'o.number', 'o.part')}), {catalog.label},
             nullif({SCOPES.get(name, '0')}, 0)::regclass::text, ARRAY[{', '.join(f'({text})::text' for text in texts.values())}]::text[]
-          FROM {name} t, LATERAL (SELECT {catalog.about or f"'{name}'::regclass, t.oid, 0"}) o(class, number, part),
-            LATERAL (SELECT {catalog.parent}) p(class, number) WHERE ({is_wanted}) AND ({catalog.where})"""
+          FROM {source}, LATERAL (SELECT {catalog.parent}) p(class, number) WHERE ({is_wanted}) AND ({catalog.where})"""

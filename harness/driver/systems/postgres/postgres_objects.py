@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast_sdk import messages as pb
 from postgres_catalogs import OF_SERVER, OPERATORS, READ, Entry, Reading
-from postgres_cluster import Connection, query, value
+from postgres_cluster import Connection, value
 from postgres_spelling import Parser, Spellings, as_expressions, as_query
 
 RELATIONS = {"v": "view", "m": "view", "S": "sequence", "i": "index", "I": "index"}  # All others are tables.
@@ -74,7 +74,7 @@ class Assembly:
     def __init__(self, connection: Connection, reading: Reading, spellings: Spellings, place: str) -> None:
         self._connection, self._spellings, self._place = connection, spellings, place
         self._types = {name: kind for attributes in reading.attributes.values() for name, kind in attributes.items()}
-        self._things = things_of(reading, query(connection, reading.sql), self._parser)
+        self._things = things_of(reading, reading.rows(connection), self._parser)
 
     def objects(self, database_owner: str) -> Iterator[pb.Objects.Object]:
         for thing in self._things.values():
