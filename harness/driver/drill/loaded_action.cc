@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -55,9 +56,9 @@ CommandFault CommandFaultOf(Drill::Fault fault) {
 }  // namespace
 
 void CountedOperations::Add(const std::vector<Drill::Call>& newer) {
-  std::erase_if(calls, [&newer](const Drill::Call& call) {
-    return std::ranges::find(newer, plan::KindText(call), plan::KindText) != newer.end();
-  });
+  std::set<std::string> kinds;
+  for (const Drill::Call& call : newer) kinds.insert(plan::KindText(call));
+  std::erase_if(calls, [&kinds](const Drill::Call& call) { return kinds.contains(plan::KindText(call)); });
   calls.insert(calls.end(), newer.begin(), newer.end());
 }
 
