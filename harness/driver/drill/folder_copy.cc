@@ -1,8 +1,11 @@
 #include "harness/driver/drill/folder_copy.h"
 
 #include <fcntl.h>
+#include <linux/limits.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <fstream>
 #include <set>
@@ -10,6 +13,8 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "harness/process/disk/path_shape.h"
 #include "sut/base/prng.h"
 
@@ -25,6 +30,29 @@ bool HasSameTime(const struct stat& one, const struct stat& other) {
 bool HasSameAttributes(const struct stat& one, const struct stat& other) {
   return one.st_mode == other.st_mode && one.st_uid == other.st_uid && one.st_gid == other.st_gid &&
          HasSameTime(one, other);
+}
+
+using Xattrs = std::map<std::string, std::string>;
+
+Xattrs XattrsOf(const fs::path& path) {
+  Xattrs xattrs;
+  std::string names(std::max<ssize_t>(0, llistxattr(path.c_str(), nullptr, 0)), '\0');
+  if (names.empty() || llistxattr(path.c_str(), names.data(), names.size()) < 0) return xattrs;
+  for (const std::string& name : std::vector<std::string>(absl::StrSplit(names, '\0'))) {
+    if (!name.starts_with("user.")) continue;
+    std::string value(XATTR_SIZE_MAX, '\0');
+    const ssize_t size = lgetxattr(path.c_str(), name.c_str(), value.data(), value.size());
+    if (size >= 0) xattrs[name] = value.substr(0, size);
+  }
+  return xattrs;
+}
+
+// It may change the mode, since even the owner needs the right to write.
+void ReplaceXattrs(const fs::path& path, const Xattrs& old, const Xattrs& wanted) {
+  if (old == wanted) return;
+  chmod(path.c_str(), S_IRWXU);
+  for (const auto& [name, value] : old) lremovexattr(path.c_str(), name.c_str());
+  for (const auto& [name, value] : wanted) lsetxattr(path.c_str(), name.c_str(), value.data(), value.size(), 0);
 }
 
 void SetAttributes(const fs::path& path, const struct stat& info) {
@@ -73,6 +101,7 @@ FolderCopy::Entries FolderCopy::List(const fs::path& folder) const {
       const mode_t mode = entry.info.st_mode;
       std::error_code gone;
       if (S_ISLNK(mode)) entry.target = fs::read_symlink(it->path(), gone);
+      entry.xattrs = XattrsOf(it->path());
       if (S_ISDIR(mode)) waiting.push_back(path);
       if (S_ISREG(mode) || S_ISDIR(mode) || S_ISLNK(mode)) entries.emplace(path, std::move(entry));
     }
@@ -81,6 +110,10 @@ FolderCopy::Entries FolderCopy::List(const fs::path& folder) const {
 }
 
 bool FolderCopy::IsIntact(const std::string& path, const Entry& entry) const {
+  return HasSameData(path, entry) && (S_ISDIR(entry.info.st_mode) || entries_.at(path).xattrs == entry.xattrs);
+}
+
+bool FolderCopy::HasSameData(const std::string& path, const Entry& entry) const {
   const auto kept = entries_.find(path);
   if (kept == entries_.end()) return false;
   const struct stat& was = kept->second.info;
@@ -123,13 +156,17 @@ absl::Status FolderCopy::PutBack(const fs::path& folder, const fs::path& mount) 
       fs::copy_file(StoredAs(path, entry), mount / path, error);
     }
     if (error) return CopyError(mount / path, error);
+    if (S_ISREG(info.st_mode)) ReplaceXattrs(mount / path, {}, entry.xattrs);
     if (!S_ISDIR(info.st_mode)) SetAttributes(mount / path, info);
     touched.insert(fs::path(path).parent_path());
   }
   for (const auto& [path, entry] : entries_) {
-    const bool is_as_it_was =
-        present.contains(path) && !touched.contains(path) && HasSameAttributes(present.at(path).info, entry.info);
-    if (S_ISDIR(entry.info.st_mode) && !is_as_it_was) SetAttributes(mount / path, entry.info);
+    if (!S_ISDIR(entry.info.st_mode)) continue;
+    const Xattrs old = present.contains(path) ? present.at(path).xattrs : Xattrs();
+    ReplaceXattrs(mount / path, old, entry.xattrs);
+    const bool is_as_it_was = old == entry.xattrs && present.contains(path) && !touched.contains(path) &&
+                              HasSameAttributes(present.at(path).info, entry.info);
+    if (!is_as_it_was) SetAttributes(mount / path, entry.info);
   }
   return absl::OkStatus();
 }
@@ -151,7 +188,7 @@ std::vector<check::FileChange> FolderCopy::Changes(const fs::path& folder) const
 std::vector<std::string> FolderCopy::IntactFiles(const fs::path& folder) const {
   std::vector<std::string> paths;
   for (const auto& [path, entry] : List(folder)) {
-    if (!S_ISDIR(entry.info.st_mode) && IsIntact(path, entry)) paths.push_back(path);
+    if (!S_ISDIR(entry.info.st_mode) && HasSameData(path, entry)) paths.push_back(path);
   }
   return paths;
 }
@@ -169,7 +206,8 @@ check::FileChange ChangeOf(check::FileChange::Kind kind, const std::string& path
       hash = sut::Mix({hash, std::hash<std::string_view>()({chunk.data(), static_cast<size_t>(file.gcount())})});
     }
   }
-  change.content = absl::StrCat(info.st_mode, " ", info.st_uid, " ", hash);
+  change.content = absl::StrCat(info.st_mode, " ", info.st_uid, " ", hash, " ",
+                                absl::StrJoin(XattrsOf(place), " ", absl::PairFormatter("=")));
   return change;
 }
 

@@ -1,7 +1,7 @@
 // A copy of a folder, to which the folder can be taken back again and again. Only what has changed is written.
 //
-// A file counts as unchanged if it has its size, its time of modification, its mode and its owner. Links, owners, modes
-// and times are kept; sockets, pipes, devices and extended attributes are not. No step follows a symbolic link.
+// A file counts as unchanged if it has its size, its time of modification, its mode, its owner and its extended
+// attributes "user.*". These and links are kept; sockets, pipes and devices are not. No step follows a symbolic link.
 //
 // Thread rule: one thread, while nothing writes to the folder.
 
@@ -40,11 +40,14 @@ class FolderCopy {
   struct Entry {
     struct stat info = {};
     std::string target = {};  // of a symbolic link
+    std::map<std::string, std::string> xattrs = {};
   };
   using Entries = std::map<std::string, Entry>;  // by their paths below the folder
 
   FolderCopy(std::filesystem::path store, Skips skips) : store_(std::move(store)), skips_(std::move(skips)) {}
   Entries List(const std::filesystem::path& folder) const;
+  // Returns whether the entry is what the copy has at this path, apart from extended attributes.
+  bool HasSameData(const std::string& path, const Entry& entry) const;
   // Returns whether the entry can stay as what the copy has at this path.
   bool IsIntact(const std::string& path, const Entry& entry) const;
   std::filesystem::path StoredAs(const std::string& path, const Entry& entry) const;

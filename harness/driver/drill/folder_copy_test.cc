@@ -3,6 +3,7 @@
 #include "harness/driver/drill/folder_copy.h"
 
 #include <gmock/gmock.h>
+#include <sys/xattr.h>
 
 #include <chrono>
 
@@ -57,6 +58,28 @@ TEST_F(FolderCopyTest, EveryKindOfChangeIsSeenAndUndone) {
   EXPECT_EQ(Read("data/linked") + Read("data/b/removed") + Read("data/replaced") + Read("data/latest"), "oldoldoldold");
   EXPECT_TRUE(fs::equivalent(At("data/linked"), At("data/a/changed")));
   EXPECT_EQ(fs::last_write_time(At("data/a")), long_ago_);
+}
+
+TEST_F(FolderCopyTest, ExtendedAttributesComeBack) {
+  const auto set = [this](const char* path, const char* name, char value) {
+    return setxattr(At(path).c_str(), name, &value, 1, 0) == 0;
+  };
+  const auto get = [this](const char* path, const char* name) {
+    char value = '-';
+    getxattr(At(path).c_str(), name, &value, 1);
+    return value;
+  };
+  const auto paths = {"data/a", "data/a/same", "data/b", "data/b/removed"};
+  for (const char* path : paths) {
+    if (!set(path, "user.sum", '1')) GTEST_SKIP() << "this file system has no extended attributes";
+  }
+  const FolderCopy copy = Take();
+  ASSERT_TRUE(set("data/a/same", "user.sum", '2') && set("data/a", "user.other", '2'));
+  EXPECT_THAT(Changes(copy), testing::ElementsAre("~a/same"));
+  fs::remove_all(At("data/b"));
+  ASSERT_EQ(copy.PutBack(At("data"), At("data")), absl::OkStatus());
+  for (const char* path : paths) EXPECT_EQ(get(path, "user.sum"), '1') << path;
+  EXPECT_EQ(get("data/a", "user.other"), '-');
 }
 
 TEST_F(FolderCopyTest, ALinkInThePlaceOfAFolderLeadsNowhere) {
