@@ -178,18 +178,20 @@ std::string DriverDrillSite::WhyPowerLossProvesNothing() const {
 // Scripts name their backups after the time, and nobody runs one twice in a second.
 void DriverDrillSite::AwaitNewSecond() {
   const WrittenFolders& folders = options_.preparation.folders;
-  const bool has_own_names =
-      repository_->Folders().size() > 1 || !folders.unreached.empty() || keeps_backups_elsewhere_;
-  while (!procedure_.is_recipe && has_own_names && SecondOfClock() == last_backup_second_) {
+  const bool has_own_names = procedure_.is_recipe || repository_->Folders().size() > 1 || !folders.unreached.empty() ||
+                             keeps_backups_elsewhere_;
+  while (has_own_names && SecondOfClock() == last_backup_second_) {
     system_->channel().Run(kClockPollMs);
   }
 }
 
 absl::Status DriverDrillSite::RunAction(const plan::Step& step, LoadedAction* action, Period* period) {
   StagedMachine* const staged = system_->staged();
-  staged != nullptr ? staged->BeginNight() : AwaitNewSecond();
+  const bool is_backup = step.drill().action() == Drill::BACKUP;
+  if (staged != nullptr) staged->BeginNight();
+  if (staged == nullptr && is_backup) AwaitNewSecond();
   absl::Status status = action->Run(period);
-  last_backup_second_ = SecondOfClock();
+  if (is_backup) last_backup_second_ = SecondOfClock();
   if (staged == nullptr) return status;
   CommandRun& command = period->command;
   const bool may_have_failed =

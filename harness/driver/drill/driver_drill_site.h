@@ -140,7 +140,7 @@ class DriverDrillSite final : public DrillSite {
   bool has_notifier_ = true;  // No backup has shown that the machine lacks one.
   bool keeps_backups_elsewhere_ = false;
   uint32_t last_transaction_ = 0;
-  std::time_t last_backup_second_ = 0;  // in which a command last ended
+  std::time_t last_backup_second_ = 0;  // in which a backup last ended
   std::set<std::string> remarks_;
   std::unique_ptr<process::MountedDisk> server_disk_;  // of the restored server; may be null
   std::optional<SavedStates> states_;
