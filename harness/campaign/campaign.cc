@@ -26,7 +26,6 @@ constexpr std::chrono::seconds kSaveInterval(5);
 constexpr std::chrono::seconds kPublishInterval(60);
 // A change of the system may move the moment that a small plan hits upon; then other draws of its network hit it.
 constexpr uint64_t kRunsOfReplay = 21;
-constexpr char kFaultList[] = "list of faults";  // in place of a profile
 constexpr int kNotesMax = 20;
 // Without a duration, findings that look like an earlier one get so many runs for each new plan.
 constexpr int64_t kRepeatedRunsPerPlan = 2;

@@ -30,7 +30,8 @@ std::vector<std::string> Shortcomings(const StoredCampaign& state, const Campaig
   uint32_t unknown = 0;
   for (const Profile& profile : campaign.profiles()) {
     passed += profile.passed();
-    unknown += profile.unknown();
+    const bool has_run_again = profile.name() == kFaultList && state.tally().list().not_judged() == 0;
+    if (!has_run_again) unknown += profile.unknown();
   }
   const bool is_of_user = !state.settings().use().save().empty();
   if (is_of_user && CausesIn(campaign, Cause::NEW) + CausesIn(campaign, Cause::STILL_THERE) > 0) return reasons;
@@ -87,7 +88,8 @@ void AddPart(const StoredCampaign& state, Campaign* campaign) {
   const bool repeats = plans > 0 && !(settings.guided() && campaign->resumed() > 0) && state.tally().commands().empty();
   const bool has_list = state.tally().has_list();
   if (repeats || has_list) part->set_command(RepeatCommand(settings, has_list ? 0 : plans));
-  if (has_list && !settings.shard().empty()) absl::StrAppend(part->mutable_command(), " --shard=", settings.shard());
+  if (has_list && !settings.shard().empty())
+    absl::StrAppend(part->mutable_command(), " --out=shard --shard=", settings.shard());
   if (has_list && std::ranges::count(settings.flags(), "--no-short-cuts", &Settings::Flag::name) > 0) {
     absl::StrAppend(part->mutable_command(), " --no-short-cuts");
   }

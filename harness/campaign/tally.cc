@@ -233,6 +233,7 @@ void AddTally(const Tally& tally, Tally* total) {
     list->set_entries(list->entries() + tally.list().entries());
     list->set_done(list->done() + tally.list().done());
     list->set_not_struck(list->not_struck() + tally.list().not_struck());
+    list->set_not_judged(list->not_judged() + tally.list().not_judged());
     list->set_is_whole(is_whole);
   }
   AddCounts(tally.pairs(), total->mutable_pairs());

@@ -18,6 +18,8 @@
 
 namespace holdfast::campaign {
 
+inline constexpr char kFaultList[] = "list of faults";  // in place of a profile
+
 // Adds each count of `counters` to that of `total`.
 void AddCounters(const run::Counters& counters, run::Counters* total);
 

@@ -259,6 +259,11 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
   absl::StatusOr<std::unique_ptr<campaign::CampaignFolder>> folder = campaign::CampaignFolder::Passing();
   if (!flags.folder.empty()) folder = campaign::CampaignFolder::Open(flags.folder, FolderOptionsOf(flags.disk_mib));
   if (!folder.ok()) return Fail(folder.status());
+  const uint64_t scripts = flags.resume ? (*folder)->stored().list().scripts() : 0;
+  if (scripts != 0 && scripts != system->get()->capabilities().backup.scripts) {
+    return Refuse("--resume: the scripts have changed since the list in " + flags.folder +
+                  " was begun; start a new campaign");
+  }
 
   flags.options.known = *std::move(known);
   flags.options.system = system->get();

@@ -172,7 +172,7 @@ void AddDiskOption(CLI::App* command, SystemFlags* flags) {
   command
       ->add_option(
           "--disk", flags->disk,
-          "The file system that Holdfast's disks play for a driver [ext4; for a backup repository, both in turn]")
+          "The file system that Holdfast's disks play for a driver [ext4; for backups xfs, or both in random plans]")
       ->check(CLI::IsMember({"ext4", "xfs"}));
 }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "harness/driver/drill/preflight.h"
+#include "harness/driver/drill/script_fingerprint.h"
 #include "harness/driver/driver_cluster.h"
 #include "harness/driver/driver_workloads.h"
 #include "harness/driver/kept_evidence.h"
@@ -180,6 +181,7 @@ absl::StatusOr<std::unique_ptr<DriverSystem>> DriverSystem::Open(const Options& 
   capabilities.shows_names = options.live.backup.empty();  // Such keys aim at defects of the system itself.
   if (has_drills) capabilities.abilities.insert(plan::Ability::kDrills);
   capabilities.backup = ProcedureOf(options.live.backup, *description);
+  capabilities.backup.scripts = FingerprintOfScripts(options.live.backup);
   if (const std::optional<Recipe>& recipe = options.live.backup.recipe) {
     capabilities.settings.clear();
     for (const RecipeOptions::Choice& choice : recipe->options.choices()) {

@@ -24,6 +24,7 @@ struct BackupProcedure {
   bool expires = false;
   uint32_t keeps = 0;          // Not 0: a backup itself removes all but so many of the newest.
   bool has_timelines = false;  // The system can fail over, and the procedure is a recipe.
+  uint64_t scripts = 0;        // a fingerprint of their texts
 };
 
 }  // namespace holdfast::plan

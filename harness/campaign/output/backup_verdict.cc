@@ -71,9 +71,12 @@ Backups BackupsOf(const run::DrillTally& tally) {
 
 bool IsFinished(const FaultList& list) { return list.is_whole() && list.done() == list.entries(); }
 
-std::string ListText(const FaultList& list) {
-  return absl::StrCat(list.done(), " of ", list.is_whole() ? "" : "at least ", list.entries(),
-                      " entries of the list of faults",
+std::string ListText(const FaultList& list, const std::vector<std::string>& shards) {
+  const std::string part =
+      shards.empty() ? ""
+                     : absl::StrCat(shards.size() == 1 ? "shard " : "shards ", absl::StrJoin(shards, ", "), " of ");
+  return absl::StrCat(list.done(), " of ", list.is_whole() ? "" : "at least ", list.entries(), " entries of ", part,
+                      "the list of faults",
                       list.not_struck() > 0 ? absl::StrCat(" (", list.not_struck(), " did not strike)") : "");
 }
 

@@ -4,6 +4,7 @@
 #define HARNESS_CAMPAIGN_OUTPUT_BACKUP_VERDICT_H_
 
 #include <string>
+#include <vector>
 
 #include "harness/campaign/campaign.pb.h"
 #include "harness/run/result.pb.h"
@@ -17,7 +18,7 @@ std::string BackupsMarkdown(const Backups& backups);
 
 bool IsFinished(const FaultList& list);
 // Returns "31 of 74 entries of the list of faults", with "at least" if the list is not whole yet.
-std::string ListText(const FaultList& list);
+std::string ListText(const FaultList& list, const std::vector<std::string>& shards = {});
 
 }  // namespace holdfast::campaign
 

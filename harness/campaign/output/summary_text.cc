@@ -39,8 +39,12 @@ std::string Counted(int64_t count, const std::string& one, const std::string& ma
 }
 
 std::string PlansText(const Campaign& campaign) {
-  return campaign.backups().has_list() ? ListText(campaign.backups().list())
-                                       : Counted(campaign.plans(), "plan", "plans");
+  if (!campaign.backups().has_list()) return Counted(campaign.plans(), "plan", "plans");
+  std::vector<std::string> shards;
+  for (const Part& part : campaign.parts()) {
+    if (!part.shard().empty()) shards.push_back(part.shard());
+  }
+  return ListText(campaign.backups().list(), shards);
 }
 
 int64_t SumOfCounts(const Campaign& campaign, std::initializer_list<std::string_view> names) {

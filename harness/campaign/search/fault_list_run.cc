@@ -49,22 +49,23 @@ std::tuple<uint32_t, uint32_t, uint32_t> TurnOf(const plan::ListEntry& entry) {
 // The entries of one set of choices, which share their children.
 class ChoiceSetRun {
  public:
-  ChoiceSetRun(const Options& options, const ListScope& scope, std::vector<plan::Setting> choices,
+  ChoiceSetRun(const Options& options, const ListScope& scope, std::vector<plan::Setting> choices, ListProgress* set,
                ListProgress* progress)
       : options_(options),
         scope_(scope),
         choices_(std::move(choices)),
         list_(options.system->capabilities().backup, scope.samples,
-              progress->choice_set() == 0 ? plan::ChoiceSet::kFirst : plan::ChoiceSet::kFurther),
+              set->choice_set() == 0 ? plan::ChoiceSet::kFirst : plan::ChoiceSet::kFurther),
+        set_(*set),
         progress_(*progress) {}
 
   absl::Status Run(const ListWatcher& watcher) {
-    if (progress_.entries().empty()) Add(list_.FirstEntries());
+    if (set_.entries().empty()) Add(list_.FirstEntries());
     absl::Status status;
     // Each round leaves out further kinds, so this ends.
     do {
       has_new_lost_kinds_ = false;
-      taken_ = {progress_.done().begin(), progress_.done().end()};
+      taken_ = {set_.done().begin(), set_.done().end()};
       status = RunEntries(watcher);
     } while (status.ok() && has_new_lost_kinds_ && watcher.go_on());
     return status;
@@ -110,7 +111,7 @@ class ChoiceSetRun {
   }
 
   bool IsWanted(const plan::ListEntry& entry) const {
-    // Only the first step of an entry has a fault.
+    // A later step has no other fault than the first one.
     const plan::Drill& drill = entry.steps(0).drill();
     return scope_.faults.empty() ||
            scope_.faults.contains(drill.fault() != plan::Drill::NO_FAULT ? drill.fault() : drill.restore_fault());
@@ -129,15 +130,14 @@ class ChoiceSetRun {
     uint32_t number = 0;
     for (const plan::ListEntry& entry : entries) {
       if (IsIdleOnStage(entry)) continue;
-      if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part))
-        *progress_.add_entries() = entry;
+      if (entry.counts() || (IsWanted(entry) && number++ % scope_.parts == scope_.part)) *set_.add_entries() = entry;
     }
   }
 
   std::optional<uint64_t> Next() {
     std::optional<int> best;
-    for (int i = 0; i < progress_.entries_size(); ++i) {
-      if (!taken_.contains(i) && (!best || TurnOf(progress_.entries(i)) < TurnOf(progress_.entries(*best)))) best = i;
+    for (int i = 0; i < set_.entries_size(); ++i) {
+      if (!taken_.contains(i) && (!best || TurnOf(set_.entries(i)) < TurnOf(set_.entries(*best)))) best = i;
     }
     if (best) taken_.insert(*best);
     return best;
@@ -154,13 +154,13 @@ class ChoiceSetRun {
       lost->set_value(absl::StrJoin(lost_kinds_, ","));
     }
     plan->set_system(options_.settings.system());
-    list_.AddSteps(progress_.entries(index), plan);
+    list_.AddSteps(set_.entries(index), plan);
     CopySystem(options_.settings, &trial);
     return trial;
   }
 
   EntryTask TaskOf(int index) const {
-    const plan::ListEntry& entry = progress_.entries(index);
+    const plan::ListEntry& entry = set_.entries(index);
     EntryTask task;
     *task.mutable_plan() = TrialOf(index).plan();
     // The first faults begin after one night, so the entry that counts for them saves that state on its way. Its child
@@ -173,17 +173,17 @@ class ChoiceSetRun {
   }
 
   ListedRun Take(int index, TrialReport report) {
-    ListedRun ran{.name = plan::EntryText(progress_.entries(index)), .trial = TrialOf(index), .report = {}};
+    ListedRun ran{.name = plan::EntryText(set_.entries(index)), .trial = TrialOf(index), .report = {}};
     for (const plan::Setting& choice : choices_) absl::StrAppend(&ran.name, ", ", choice.name(), "=", choice.value());
     ran.report = Attributed(ran.trial, std::move(report));
     const run::Result& result = ran.report.result();
-    const plan::ListEntry entry = progress_.entries(index);
+    const plan::ListEntry entry = set_.entries(index);
     ran.is_in_scope = IsWanted(entry);
     const bool is_judged = result.verdict() != run::Result::BROKEN && result.verdict() != run::Result::UNKNOWN;
-    std::set<uint32_t> unjudged(progress_.unjudged().begin(), progress_.unjudged().end());
+    std::set<uint32_t> unjudged(set_.unjudged().begin(), set_.unjudged().end());
     if (is_judged) unjudged.erase(index);
     if (!is_judged) unjudged.insert(index);
-    *progress_.mutable_unjudged() = {unjudged.begin(), unjudged.end()};
+    *set_.mutable_unjudged() = {unjudged.begin(), unjudged.end()};
     if (!is_judged || LeaveOutLostKinds(result)) return ran;
     if (IsFailure(result) && result.counters().steps() <= entry.shared_steps()) return ran;
     ran.has_missed = !IsFailure(result) && !result.idle_steps().empty();
@@ -195,7 +195,7 @@ class ChoiceSetRun {
       taken_.erase(index);
       return ran;
     }
-    progress_.add_done(index);
+    set_.add_done(index);
     if (ran.has_missed) progress_.mutable_earlier()->set_not_struck(progress_.earlier().not_struck() + 1);
     if (entry.counts()) AddEntriesAfter(entry, result);
     return ran;
@@ -203,7 +203,7 @@ class ChoiceSetRun {
 
   // Returns whether the entry is worth another run. Each try keeps further away from the last operation.
   bool MoveFault(int index, const run::Result& result) {
-    plan::ListEntry* const entry = progress_.mutable_entries(index);
+    plan::ListEntry* const entry = set_.mutable_entries(index);
     plan::Drill* const drill = entry->mutable_steps(0)->mutable_drill();
     const uint32_t tries = ++tries_[index];
     if (tries == kTriesMax) return false;
@@ -241,12 +241,41 @@ class ChoiceSetRun {
   const ListScope& scope_;
   const std::vector<plan::Setting> choices_;
   const plan::FaultList list_;
+  ListProgress& set_;  // `progress_` itself, or one of its open sets
   ListProgress& progress_;
   std::set<int> taken_;  // entries that are done or under way, or were not judged
   std::map<int, uint32_t> tries_;
   std::set<std::string> lost_kinds_;
   bool has_new_lost_kinds_ = false;  // The children compare them still, so new ones are needed.
 };
+
+// Returns the indexes of the entries that count operations and are not done.
+std::set<uint32_t> UncountedOf(const ListProgress& set) {
+  std::set<uint32_t> indexes;
+  for (int i = 0; i < set.entries_size(); ++i) {
+    if (set.entries(i).counts()) indexes.insert(i);
+  }
+  for (const uint32_t index : set.done()) indexes.erase(index);
+  return indexes;
+}
+
+void AddCountsOfSet(const ListProgress& set, FaultList* counts) {
+  counts->set_entries(counts->entries() + set.entries_size());
+  counts->set_done(counts->done() + set.done_size());
+  counts->set_not_judged(counts->not_judged() + set.unjudged_size());
+}
+
+void BeginNextSet(ListProgress* progress) {
+  ListProgress set;
+  set.set_choice_set(progress->choice_set());
+  set.mutable_entries()->Swap(progress->mutable_entries());
+  set.mutable_done()->Swap(progress->mutable_done());
+  set.mutable_unjudged()->Swap(progress->mutable_unjudged());
+  progress->set_choice_set(set.choice_set() + 1);
+  if (!std::ranges::includes(set.unjudged(), UncountedOf(set))) progress->set_lacks_entries(true);
+  if (set.done_size() == set.entries_size()) return AddCountsOfSet(set, progress->mutable_earlier());
+  *progress->add_open_sets() = std::move(set);
+}
 
 }  // namespace
 
@@ -258,38 +287,29 @@ absl::Status RunFaultList(const Options& options, const ListScope& scope, const 
   const std::vector<std::vector<plan::Setting>> sets = plan::ChoiceSets(
       system.backup.is_recipe ? system.settings : std::vector<plan::ServerSetting>(), {pinned.begin(), pinned.end()});
   progress->set_choice_sets(static_cast<uint32_t>(sets.size()));
-  while (progress->choice_set() < sets.size()) {
-    if (absl::Status ran = ChoiceSetRun(options, scope, sets[progress->choice_set()], progress).Run(watcher); !ran.ok())
-      return ran;
-    if (progress->choice_set() + 1 == sets.size() || !watcher.go_on()) break;
-    FaultList* const earlier = progress->mutable_earlier();
-    earlier->set_entries(earlier->entries() + progress->entries_size());
-    earlier->set_done(earlier->done() + progress->done_size());
-    for (int i = 0; i < progress->entries_size(); ++i) {
-      if (progress->entries(i).counts() && std::ranges::count(progress->done(), i) == 0)
-        progress->set_lacks_entries(true);
-    }
-    earlier->set_not_judged(earlier->not_judged() + progress->unjudged_size());
-    progress->clear_unjudged();
-    progress->clear_entries();
-    progress->clear_done();
-    progress->set_choice_set(progress->choice_set() + 1);
+  progress->set_scripts(system.backup.scripts);
+  const auto run_set = [&](ListProgress* set) {
+    if (set->choice_set() >= sets.size()) return absl::OkStatus();
+    return ChoiceSetRun(options, scope, sets[set->choice_set()], set, progress).Run(watcher);
+  };
+  const int left_open = progress->open_sets_size();
+  absl::Status status = run_set(progress);
+  while (status.ok() && progress->choice_set() + 1 < sets.size() && watcher.go_on()) {
+    BeginNextSet(progress);
+    status = run_set(progress);
   }
-  return absl::OkStatus();
+  for (int i = 0; i < left_open && status.ok() && watcher.go_on(); ++i)
+    status = run_set(progress->mutable_open_sets(i));
+  return status;
 }
 
 FaultList CountsOf(const ListProgress& progress) {
   FaultList counts = progress.earlier();
-  counts.set_entries(counts.entries() + progress.entries_size());
-  counts.set_done(counts.done() + progress.done_size());
-  counts.set_not_judged(counts.not_judged() + progress.unjudged_size());
-  const auto counts_entries = [&progress](uint32_t index) {
-    return progress.entries(static_cast<int>(index)).counts();
-  };
+  AddCountsOfSet(progress, &counts);
+  for (const ListProgress& set : progress.open_sets()) AddCountsOfSet(set, &counts);
+  const auto is_counted = [](const ListProgress& set) { return !set.entries().empty() && UncountedOf(set).empty(); };
   counts.set_is_whole(!progress.lacks_entries() && progress.choice_set() + 1 >= progress.choice_sets() &&
-                      !progress.entries().empty() &&
-                      std::ranges::count_if(progress.entries(), &plan::ListEntry::counts) ==
-                          std::ranges::count_if(progress.done(), counts_entries));
+                      is_counted(progress) && std::ranges::all_of(progress.open_sets(), is_counted));
   return counts;
 }
 

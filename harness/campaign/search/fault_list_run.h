@@ -44,7 +44,8 @@ struct ListWatcher {
   std::function<bool()> go_on;                     // as in Runs
 };
 
-// Runs the entries that are not done yet. One that was not judged stays so. Fails only if no child can be made.
+// Runs the entries that are not done yet. One that is not judged runs again in the next call.
+// Fails only if no child can be made.
 // REQUIRES: the system can kDrills.
 absl::Status RunFaultList(const Options& options, const ListScope& scope, const ListWatcher& watcher,
                           ListProgress* progress);

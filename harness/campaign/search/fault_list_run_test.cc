@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/campaign/output/backup_verdict.h"
@@ -21,7 +22,8 @@ using RecipeFlaw = run::ModelRecipe::Flaw;
 
 class ModelRecipeSystem final : public System {
  public:
-  ModelRecipeSystem(RecipeFlaw flaw, bool archives) : flaw_(flaw) {
+  ModelRecipeSystem(RecipeFlaw flaw, bool archives, std::string broken_format)
+      : flaw_(flaw), broken_format_(std::move(broken_format)) {
     capabilities_.cluster_sizes = {1};
     capabilities_.abilities = {plan::Ability::kDrills};
     capabilities_.settings = {{"FORMAT", {"a", "b"}}};
@@ -40,12 +42,14 @@ class ModelRecipeSystem final : public System {
   absl::StatusOr<std::unique_ptr<Cluster>> MakeCluster(const plan::Plan&, ClusterObserver*) override {
     return absl::UnimplementedError("it has only drills");
   }
-  absl::StatusOr<std::shared_ptr<DrillSite>> MakeDrillSite(const plan::Plan& /*plan*/) override {
+  absl::StatusOr<std::shared_ptr<DrillSite>> MakeDrillSite(const plan::Plan& plan) override {
+    if (plan.settings(0).value() == broken_format_) return absl::UnavailableError("the server does not start");
     return std::make_shared<run::ModelRecipe>(flaw_, capabilities_.backup);
   }
 
  private:
   const RecipeFlaw flaw_;
+  const std::string broken_format_;
   plan::Capabilities capabilities_;
 };
 
@@ -56,16 +60,18 @@ struct ListOfModel {
   uint32_t parts = 1;
   uint32_t part = 0;
   std::set<plan::Drill::Fault> faults = {};
+  std::string broken_format = {};  // No entry with this choice is judged.
   ListProgress progress = {};
   std::map<std::string, std::string> codes = {};  // by the name of the entry; empty if it has passed
   uint64_t restores = 0;
 
   void Run(size_t entries_max = SIZE_MAX) {
-    ModelRecipeSystem system(flaw, archives);
+    ModelRecipeSystem system(flaw, archives, broken_format);
     Options options{.system = &system, .pool = {.jobs = 2}};
     options.takes_short_cuts = takes_short_cuts;
     const auto done = [this](const ListedRun& ran) {
       const run::Result& result = ran.report.result();
+      if (ran.name.ends_with("=" + broken_format)) return;
       EXPECT_NE(result.verdict(), run::Result::BROKEN) << result.harness_error();
       EXPECT_TRUE(codes.emplace(ran.name, result.violations().empty() ? "" : result.violations(0).code()).second)
           << ran.name;
@@ -111,6 +117,20 @@ TEST(FaultListRunTest, AListThatWasStoppedGoesOnAndRunsNoEntryTwice) {
   EXPECT_THAT(ListText(CountsOf(parts.progress)), testing::StartsWith("20 of at least "));
   for (size_t entries = 40; !IsFinished(CountsOf(parts.progress)) && entries < 1000; entries += 30) parts.Run(entries);
   EXPECT_EQ(parts.codes, whole.codes);
+}
+
+TEST(FaultListRunTest, EntriesWithoutAVerdictRunAgainInTheNextCall) {
+  for (const char* format : {"a", "b"}) {
+    ListOfModel list{.broken_format = format};
+    list.Run();
+    EXPECT_GT(CountsOf(list.progress).not_judged(), 0);
+    EXPECT_FALSE(CountsOf(list.progress).is_whole());
+    list.broken_format.clear();
+    list.Run();
+    EXPECT_EQ(CountsOf(list.progress).not_judged(), 0);
+    EXPECT_TRUE(IsFinished(CountsOf(list.progress)));
+    EXPECT_EQ(CountsOf(list.progress).done(), list.codes.size());
+  }
 }
 
 TEST(FaultListRunTest, ShardsShareTheEntries) {

@@ -16,16 +16,6 @@ namespace fs = std::filesystem;
 
 constexpr uintmax_t kScriptBytesMax = 256 << 10;
 
-// Returns an empty text for anything but a small text file.
-std::string TextOfScript(const fs::path& path) {
-  std::error_code error;
-  const uintmax_t bytes = fs::file_size(path, error);
-  if (error || bytes > kScriptBytesMax) return "";
-  std::string text(bytes, '\0');
-  std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(bytes));
-  return absl::StrContains(text, '\0') ? "" : text;
-}
-
 void LearnSecretsOfScript(const fs::path& script, Secrets* secrets) {
   static const RE2 kSource(R"re((?:^|[\s;&|])(?:source|\.)[ \t]+["']?((?:\$\([^\n]*\)"?)?[^\s;&|"']+))re", RE2::Latin1);
   const std::string text = TextOfScript(script);
@@ -39,11 +29,22 @@ void LearnSecretsOfScript(const fs::path& script, Secrets* secrets) {
 
 }  // namespace
 
+std::string TextOfScript(const fs::path& path) {
+  std::error_code error;
+  const uintmax_t bytes = fs::file_size(path, error);
+  if (error || bytes > kScriptBytesMax) return "";
+  std::string text(bytes, '\0');
+  std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(bytes));
+  return absl::StrContains(text, '\0') ? "" : text;
+}
+
+std::vector<std::string> PathsInCommand(const std::string& command) {
+  return absl::StrSplit(command, absl::ByAnyChar(" \t\n;&|()'\"="), absl::SkipEmpty());
+}
+
 void LearnSecretsOfCommand(const std::string& command, Secrets* secrets) {
   secrets->Learn(command);
-  for (const absl::string_view word : absl::StrSplit(command, absl::ByAnyChar(" \t\n;&|()'\"="), absl::SkipEmpty())) {
-    LearnSecretsOfScript(std::string(word), secrets);
-  }
+  for (const std::string& word : PathsInCommand(command)) LearnSecretsOfScript(word, secrets);
 }
 
 void LearnSecretsOfFolder(const std::string& folder, Secrets* secrets) {
