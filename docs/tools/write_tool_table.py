@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the table of docs/tools.md, which has a row for each shipped recipe.
 
-Usage: write_tool_table.py --holdfast=PROGRAM --lists=FOLDER [--duration=TIME] [--jobs=N] [--programs=DIR]... [RECIPE...]
+Usage: write_tool_table.py --holdfast=PROGRAM --lists=FOLDER [--duration=TIME] [--jobs=N] [--work-dir=DIR] [--programs=DIR]... [RECIPE...]
        write_tool_table.py --holdfast=PROGRAM --bare [--programs=DIR]... [RECIPE...]
        write_tool_table.py [--lists=FOLDER] [--check]
 
@@ -137,7 +137,7 @@ def measure(recipe: str, options: argparse.Namespace, row: Row) -> None:
     if options.bare:
         row.additions = ", ".join(needed_additions(options.holdfast, recipe, programs)) or "nothing seen"
     if options.lists and options.holdfast:
-        limits = [f"--{name}={value}" for name in ("duration", "jobs") if (value := getattr(options, name))]
+        limits = [f"--{name}={value}" for name in ("duration", "jobs", "work-dir") if (value := getattr(options, name.replace("-", "_")))]
         run_list(options.holdfast, recipe, options.lists / recipe, [*programs, *limits])
     if options.lists and (file := options.lists / recipe / "campaign.json").exists():
         read_list(recipe, file, row)
@@ -151,6 +151,7 @@ def main() -> None:
     parser.add_argument("--bare", action="store_true")
     parser.add_argument("--duration")
     parser.add_argument("--jobs")
+    parser.add_argument("--work-dir", metavar="DIR")
     parser.add_argument("--programs", metavar="DIR", action="append", default=[], type=Path)
     parser.add_argument("--page", default=ROOT / "docs/tools.md", type=Path)
     parser.add_argument("--check", action="store_true")

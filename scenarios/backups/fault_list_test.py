@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Property: the list of faults finds the mistakes of scripts that keep backups in folders of their own, and passes right ones.
+"""Property: the list of faults finds the mistakes of recipes and of scripts with folders of their own, and passes right ones.
 
 Usage: fault_list_test.py HOLDFAST [TEST...]
 """
@@ -54,6 +54,10 @@ class Scripts(unittest.TestCase):
         save = f"{DUMP} >$S/part; mv $S/part $S/$(date +%s).gz; ls $S/*.gz | tail -n +6 | xargs -r rm"
         self.assertIn("too old", self.verdict(1, save, '"$(ls $S/*.gz | tail -n 1)"', "--faults=none").replace("-", " "))
 
+    def test_a_rotation_that_counts_failed_backups_is_found(self) -> None:
+        save = f"cd $S/new; ls | head -n -2 | xargs -r rm; name=$(date +%s); : >$name; {DUMP} >$name; mv $name $name.gz"
+        self.assertIn("was killed", self.verdict(1, save, '"$(ls $S/new/*.gz | tail -n 1)"'))
+
     def test_a_command_that_works_only_once_does_not_pass(self) -> None:
         save = f"[ ! -e $S/db.gz ]; {DUMP} >$S/part; mv $S/part $S/db.gz"
         self.assertIn("a command has failed without a fault", self.verdict(3, save, "$S/db.gz", "--faults=none"))
@@ -71,6 +75,66 @@ class Scripts(unittest.TestCase):
         copy = f"/tmp/{self.top.name}.gz"
         output = self.verdict(0, f"{DUMP} >$HOLDFAST_BACKUP/db.gz; {DUMP} >{copy}; sync", "$HOLDFAST_BACKUP/db.gz")
         self.assertRegex(output, "power lost afterwards +not tested: no power loss reaches your files")
+
+
+class Recipes(unittest.TestCase):
+    """Each test changes a right recipe, which names its backups after the second."""
+
+    FILES = {"backup": f"name=$(date +%s); {DUMP} >$name.part; sync $name.part; mv $name.part $name.gz; sync .; echo $name.gz",
+             "list": "ls | sed -n /gz$/p",
+             "expire": "ls *.gz | head -n -$1 | xargs -r rm",
+             "restore": f"name=${{2:-$(ls *.gz | tail -n 1)}}; {LOAD} <$name"}
+    NUMBERED = "$(date +%s)", "$HOLDFAST_NUMBER"
+    RUN = "run", "--faults=none", "--no-minimize", "--repeat=0"
+
+    def setUp(self) -> None:
+        need_system(str(HOLDFAST), "sqlite")
+        need_abilities(str(HOLDFAST), SANDBOX, DISK)
+        self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.recipe = self.top / "mine"
+        self.recipe.mkdir()
+        (self.recipe / "recipe.textproto").write_text('system: "sqlite" targets: ["name", "latest"] durable: true')
+        for name, text in self.FILES.items():
+            (self.recipe / name).write_text(f'#!/bin/bash\nset -euo pipefail; cd "$HOLDFAST_REPOSITORY"\n{text}\n')
+            (self.recipe / name).chmod(0o755)
+
+    def change(self, name: str, old: str, new: str) -> None:
+        text = (self.recipe / name).read_text()
+        self.assertIn(old, text)
+        (self.recipe / name).write_text(text.replace(old, new))
+
+    def call(self, status: int, *words: str) -> str:
+        done = subprocess.run([str(HOLDFAST), *words, "--recipe=mine", "--jobs=2", "--out=out"],
+                              cwd=self.top, text=True, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def test_a_pass_does_not_count_for_a_changed_recipe(self) -> None:
+        self.assertRegex(self.call(0, *self.RUN), r"No failure in (\d+) of \1 entries of the list")
+        (self.recipe / "notes.txt").write_text("It has passed.")
+        self.call(0, "run", "--resume")
+        self.change("restore", "gunzip", "true")
+        self.assertIn("the scripts have changed", self.call(2, "run", "--resume"))
+
+    def test_the_headline_names_a_shard(self) -> None:
+        self.assertIn("entries of shard 90/100 of the list", self.call(0, *self.RUN, "--seed=1", "--shard=90/100"))
+
+    def test_numbers_that_are_sorted_as_text_are_found(self) -> None:
+        self.change("backup", *self.NUMBERED)
+        self.assertIn("restore.latest-lacks-commits", self.call(1, *self.RUN))
+
+    def test_an_expiry_that_counts_a_failed_backup_is_found(self) -> None:
+        self.change("expire", "ls *.gz", "ls")
+        self.assertIn("50 %; EXPIRE", self.call(1, "enumerate", "--folders=0", "--fault=FULL_DISK"))
+
+    def test_a_later_backup_that_is_not_synced_is_found(self) -> None:
+        self.change("backup", "sync $name.part", "((HOLDFAST_NUMBER == 4)) || sync $name.part")
+        self.assertIn("step 3: BACKUP POWER_AFTER", self.call(1, "enumerate", "--folders=0", "--fault=POWER_AFTER"))
+
+    def test_a_restore_that_hides_failures_only_for_the_first_backup_is_found(self) -> None:
+        self.change("backup", *self.NUMBERED)
+        self.change("restore", "<$name", '<$name; [ $name != 1.gz ] || gunzip <$name | dd of="$SQLITE_DATABASE" || true')
+        self.assertIn("RESTORE NAME FULL_DISK at dd", self.call(1, "enumerate", "--folders=0", "--fault=FULL_DISK"))
 
 
 if __name__ == "__main__":

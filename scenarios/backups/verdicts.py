@@ -38,14 +38,14 @@ class Finding(NamedTuple):
     searched: tuple[str, ...] = ()  # Random plans can meet a race or a fault in other ways, which have these codes.
 
 
-def run_once(command: list[str], written_plan: str = "", jobs: int = 1) -> "subprocess.CompletedProcess[str]":
-    """Runs the written plan, or else the random plans that the command asks for. A finding is not investigated."""
+def run_once(command: list[str], written_plan: str = "", jobs: int = 1, repeats: int = 0) -> "subprocess.CompletedProcess[str]":
+    """Runs the written plan, or else the random plans that the command asks for. A finding is not minimised."""
     with tempfile.TemporaryDirectory() as folder:
         if written_plan:
             Path(folder, "plan").write_text(written_plan)
             command = [*command, "--plan=plan", "--strict"]
-        return subprocess.run([*command, f"--jobs={jobs}", "--no-minimize", "--repeat=0"], cwd=folder, text=True, errors="replace",
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        return subprocess.run([*command, f"--jobs={jobs}", "--no-minimize", f"--repeat={repeats}"], cwd=folder, text=True,
+                              errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
 
 
 def expect_pass(done: "subprocess.CompletedProcess[str]", *patterns: str) -> None:

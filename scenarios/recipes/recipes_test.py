@@ -4,6 +4,7 @@
 Usage: recipes_test.py HOLDFAST right|wrong [--programs=DIR] [--duration=TIME [--no-short-cuts]] [--only=PATTERN] [--system=NAME].
 A right recipe gets one plan of a fixed seed, and a wrong one its written plan. With --duration both get the list of faults and then
 random plans instead. Known defects of the tools then do not count, and a wrong recipe has the choices of its written plan.
+The list itself must find the mistake, and that entry must fail again on a new server, without any short cut.
 """
 import argparse
 import functools
@@ -75,7 +76,10 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             expect_pass(run_once([*command, *limit], jobs=2 if search else 1), " held in [1-9]")
         elif search:
             choices = [f"--setting={name}={value}" for name, value in re.findall(r'name: "(\w+)" value: "(.*?)"', mistake.finding.plan)]
-            expect_finding(run_once([*command, *search, *choices, "--seed=1", "--keep-going=1"], jobs=2), mistake.finding, is_search=True)
+            done = run_once([*command, *search, *choices, "--seed=1", "--keep-going=1"], jobs=2, repeats=2)
+            expect_finding(done, mistake.finding, is_search=True)
+            if not re.search(r"^FOUND by the list of faults(?s:.*) [12] of 2 ", done.stdout, re.MULTILINE):
+                raise AssertionError(f"no entry of the list fails both with and without short cuts\n{done.stdout}")
         else:
             expect_finding(run_once([*command, "--disk=xfs"], mistake.finding.plan), mistake.finding, is_search=False)
 

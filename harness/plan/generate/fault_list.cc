@@ -25,6 +25,8 @@ constexpr uint64_t kLosesSome = 2;
 constexpr uint32_t kBackupsBeforeExpiry = 5;
 // With those of the history, these are more than scripts usually keep.
 constexpr size_t kBackupsForRotation = 10;
+// With the first two backups, these make a week.
+constexpr size_t kOtherWeekdays = 5;
 constexpr uint32_t kUnreachedPace = 1'000'000;
 constexpr uint32_t kNativeCommands = 24;
 constexpr uint32_t kNativeCommandsMeanwhile = 16;
@@ -116,6 +118,13 @@ Step CalmStep(Drill::Action action, Drill::Target target = Drill::NAME) {
   return step;
 }
 
+Step PowerLossAfter(Drill::Action action, uint64_t salt) {
+  Step step = CalmStep(action);
+  step.set_salt(salt);
+  step.mutable_drill()->set_fault(Drill::POWER_AFTER);
+  return step;
+}
+
 Step LoadedBackup(uint32_t pace, Drill::Listing listing, uint32_t changes = 0) {
   Step step;
   step.set_salt(pace);
@@ -169,7 +178,7 @@ std::string PlaceText(const Drill::Call& call) {
   return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
 }
 
-// Returns those kinds that need entries of this rule, and adds them and their programs to `places`.
+// Returns those kinds that need entries of this rule, and adds all kinds and their programs to `places`.
 std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRule& rule, bool restores,
                                   bool wants_each_file, std::set<std::string>* places) {
   if (rule.is_once) return {};
@@ -179,8 +188,8 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   std::erase_if(kinds, [&](const Drill::Call& kind) {
     const std::string program = absl::StrCat(fault, kind.program(), " ", kind.operation());
     programs.insert(program);
-    const bool is_wanted = wants_each_file || !places->contains(program);
-    return !is_wanted || !places->insert(fault + PlaceText(kind)).second;
+    const bool is_new = places->insert(fault + PlaceText(kind)).second;
+    return !is_new || (!wants_each_file && places->contains(program));
   });
   places->merge(programs);
   return kinds;
@@ -209,7 +218,6 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
 // A script may do something else on each day of the week, and the next night would hide that. `nights` outlast its
 // retention, and are 0 without a stage.
 std::vector<Step> Rotation(size_t nights) {
-  constexpr size_t kOtherWeekdays = 5;
   std::vector<Step> steps;
   for (size_t made = 0; made < std::max(kBackupsForRotation, nights); ++made) {
     steps.push_back(CalmStep(Drill::BACKUP));
@@ -249,7 +257,6 @@ std::vector<Drill::Call> StoringKinds(const std::vector<Drill::Call>& calls) {
 // file of its own by then, so it is killed amid its writes: what it leaves may count as a backup in a rotation.
 std::vector<Step> FailedNights(const std::vector<Drill::Call>& kinds, const std::vector<Drill::Call>& calls,
                                uint32_t nights) {
-  if (kinds.empty()) return {};
   const Drill::Call& busiest = *std::ranges::max_element(kinds, {}, &Drill::Call::nth);
   const std::vector<Drill::Call> writes = KindsOf(kAnyWriteCall, calls, 1);
   const auto own = std::ranges::find(writes, busiest.program(), &Drill::Call::program);
@@ -276,8 +283,10 @@ FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceS
   first_part_ = static_cast<uint32_t>(history_.size());
   // A replay ends silently at a file that it can't read only if the backup does not need that file.
   if (procedure.archives) history_.insert(history_.end(), 3, CalmStep(Drill::ARCHIVE));
+  // The first backup of a recipe may be of another type than the second.
+  if (procedure.restores_names && procedure.is_recipe) history_.emplace_back(CalmStep(Drill::RESTORE)).set_salt(0);
   if (procedure.restores_names) history_.push_back(CalmStep(Drill::RESTORE));
-  // For the same reason this restore comes second: of two steps, the later one gets the places that both have.
+  // The replay comes last: of two steps, the later one gets the places that both have.
   if (procedure.restores_latest) history_.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
   const uint32_t backups =
       procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
@@ -318,7 +327,6 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     const bool is_first_set = set_ == ChoiceSet::kFirst;
     const bool needs_each_fault =
         met.emplace(drill.action(), drill.target()).second && (is_first_set || !is_counted_before);
-    const bool needs_each_rule = needs_each_fault && !is_counted_before;
     std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
@@ -328,9 +336,11 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       if (all.empty()) continue;
       // The files of another night may differ only in the name of the day.
       const bool wants_each_file = !has_nights && (is_first_set || rule.is_often_overlooked);
+      const size_t known_places = places->size();
       std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, wants_each_file, places);
-      const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked;
-      if (kinds.empty() && (needs_each_rule || (needs_each_fault && is_due))) kinds = {MainKindOf(all, calls)};
+      const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked ||
+                          (is_first_set ? !is_counted_before : places->size() > known_places);
+      if (kinds.empty() && needs_each_fault && is_due) kinds = {MainKindOf(all, calls)};
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
@@ -352,16 +362,35 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
   std::ranges::copy_if(Situations(counted.possible), std::back_inserter(entries), [this](const ListEntry& entry) {
     return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
   });
-  if (counted.keeps_only_newest) {
-    // Good nights come before failed ones, which can't be judged if the script rests on some days.
-    entries.push_back(EntryOf(first_part_, counted.failed_nights > 0 ? 1 : 2, Rotation(counted.failed_nights)));
-    const std::vector<Drill::Call>& calls = counted.calls.rbegin()->second;
+  if (set_ == ChoiceSet::kFirst) std::ranges::move(Series(counted), std::back_inserter(entries));
+  entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
+  return entries;
+}
+
+std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
+  std::vector<ListEntry> entries;
+  const std::vector<Drill::Call>& calls = counted.calls.at(1);
+  const uint32_t rank = counted.failed_nights > 0 ? 1 : counted.keeps_only_newest ? 2 : 3;
+  // Good nights come before failed ones, which can't be judged if the script rests on some days.
+  if (counted.keeps_only_newest || procedure_.is_recipe)
+    entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights)));
+  if ((counted.keeps_only_newest || procedure_.keeps > 0) && counted.possible.contains(Drill::KILL)) {
+    const uint32_t failed = counted.failed_nights > 0 ? counted.failed_nights : kBackupsForRotation;
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
-      const std::vector<Step> nights = FailedNights(kinds, calls, counted.failed_nights);
-      if (!nights.empty() && counted.possible.contains(Drill::KILL)) entries.push_back(EntryOf(first_part_, 1, nights));
+      if (!kinds.empty()) entries.push_back(EntryOf(first_part_, rank, FailedNights(kinds, calls, failed)));
     }
   }
-  entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
+  // An expiry may count what a failed backup has left.
+  const std::vector<Drill::Call> writes = KindsOf(kAnyWriteCall, calls, kKindsMax);
+  for (const Drill::Fault fault : {Drill::KILL, Drill::FULL_DISK}) {
+    if (!procedure_.expires || writes.empty() || !counted.possible.contains(fault)) continue;
+    const Step failure = StruckStep(history_[1], {fault}, MainKindOf(writes, calls), 500);
+    entries.push_back(EntryOf(1, 2, {failure, CalmStep(Drill::EXPIRE)}));
+  }
+  // A saved state is synced, so each backup of the history needs a power loss of its own.
+  if (procedure_.is_durable && counted.possible.contains(Drill::POWER_AFTER)) {
+    entries.push_back(EntryOf(first_part_, 3, std::vector(kOtherWeekdays, PowerLossAfter(Drill::BACKUP, kLosesAll))));
+  }
   return entries;
 }
 
@@ -380,9 +409,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
     rank = 0;
     for (const uint64_t salt : {kLosesAll, kLosesData, kLosesSome}) {
       if (!has_action || !possible.contains(Drill::POWER_AFTER) || (!procedure_.is_durable && rank > 0)) break;
-      Step step = CalmStep(action);
-      step.set_salt(salt);
-      step.mutable_drill()->set_fault(Drill::POWER_AFTER);
+      const Step step = PowerLossAfter(action, salt);
       const auto last = static_cast<uint32_t>(history_.size() - 1);
       entries.push_back(EntryOf(action == Drill::BACKUP    ? 1
                                 : action == Drill::ARCHIVE ? first_part_

@@ -8,8 +8,9 @@
 // Other entries bring about situations that have no place, such as a failover.
 //
 // A place that another step had gets no further entries, but each action still meets each fault at each operation once.
-// A further set of choices mostly runs the same code on files of other names. So it meets each fault at each operation
-// once in each action, and at each new program. Its other new places get only the errors that are often overlooked.
+// A further set of choices mostly runs the same code on files of other names. So it meets each fault once in each
+// action, once at each operation that has new places, and at each new program. Its other new places get only the errors
+// that are often overlooked.
 //
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 
@@ -66,6 +67,8 @@ class FaultList {
  private:
   ListEntry Counting(uint32_t first, uint32_t end) const;
   std::vector<ListEntry> Situations(const std::set<Drill::Fault>& possible) const;
+  // Returns the entries for mistakes that only several backups in a row, good or failed, bring out.
+  std::vector<ListEntry> Series(const CountedHistory& counted) const;
 
   const BackupProcedure procedure_;
   const uint32_t samples_;

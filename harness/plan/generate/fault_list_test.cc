@@ -116,14 +116,14 @@ TEST(FaultListTest, ItDoesNotDependOnTheOrderOrTheNumberOfOperations) {
   }
 }
 
-TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultAtEachOperationOnce) {
+TEST(FaultListTest, AFurtherSetOfChoicesMeetsEachFaultOnce) {
   constexpr BackupProcedure kRecipe = {.is_durable = true, .is_recipe = true, .expires = true, .has_timelines = true};
   std::set<std::string> places;
   const std::vector<std::string> first = WholeList(kRecipe, CallsOfDump(), &places);
   const std::vector<std::string> further = WholeList(kRecipe, CallsOfDump(), &places);
-  for (const char* fault : {"KILL at dump request", "KILL after mv rename", "IO_ERROR at mv rename", "LAST_WRITE",
-                            "FULL_DISK", "CUT", "IO_ERROR at gzip any-write", "IO_ERROR at gzip close", "CRASH",
-                            "POWER after", "PAUSE at dump", "CHANGES", "TWICE", "EXPIRY"}) {
+  for (const char* fault :
+       {"KILL", "LAST_WRITE", "FULL_DISK", "CUT", "IO_ERROR at gzip any-write", "IO_ERROR at gzip close", "CRASH",
+        "POWER after", "PAUSE at dump", "CHANGES", "TWICE", "EXPIRY"}) {
     EXPECT_THAT(further, Contains(HasSubstr(absl::StrCat(": BACKUP ", fault))).Times(1));
   }
   for (const char* other : {"BACKUP POWER_AFTER", "EXPIRE KILL", "EXPIRE POWER_AFTER", "RESTORE NAME CUT",
@@ -144,6 +144,15 @@ TEST(FaultListTest, AFurtherSetOfChoicesGetsOverlookedErrorsAtNewFilesAndAllFaul
     EXPECT_THAT(further, Contains(HasSubstr(place)));
   }
   EXPECT_THAT(further, Not(Contains(HasSubstr("gzip create toc"))));
+}
+
+TEST(FaultListTest, AFurtherSetOfChoicesIsStruckAtEachOperationThatHasANewPlace) {
+  std::set<std::string> places;
+  WholeList({}, CallsOfDump(), &places);
+  std::vector<Drill::Call> calls = CallsOfDump();
+  EXPECT_THAT(WholeList({}, calls, &places), Not(Contains(HasSubstr("IO_ERROR at mv rename"))));
+  std::ranges::find(calls, "mv", &Drill::Call::program)->set_shape("#.tar");
+  EXPECT_THAT(WholeList({}, calls, &places), Contains(HasSubstr("IO_ERROR at mv rename #.tar")));
 }
 
 TEST(FaultListTest, AFaultThatStrikesOnceAimsAtTheData) {
