@@ -78,7 +78,7 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
             choices = [f"--setting={name}={value}" for name, value in re.findall(r'name: "(\w+)" value: "(.*?)"', mistake.finding.plan)]
             done = run_once([*command, *search, *choices, "--seed=1", "--keep-going=1"], jobs=2, repeats=2)
             expect_finding(done, mistake.finding, is_search=True)
-            if not re.search(r"^FOUND by the list of faults(?s:.*) [12] of 2 ", done.stdout, re.MULTILINE):
+            if not re.search(r"^FOUND by the list of faults(?s:.*) [12] of 2 repeats", done.stdout, re.MULTILINE):
                 raise AssertionError(f"no entry of the list fails both with and without short cuts\n{done.stdout}")
         else:
             expect_finding(run_once([*command, "--disk=xfs"], mistake.finding.plan), mistake.finding, is_search=False)
