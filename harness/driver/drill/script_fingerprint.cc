@@ -7,7 +7,7 @@
 #include <string>
 #include <system_error>
 
-#include "harness/driver/sandbox/script_secrets.h"
+#include "harness/driver/sandbox/script_files.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::driver {
@@ -17,7 +17,13 @@ uint64_t FingerprintOfScripts(const BackupCommands& commands) {
   std::set<std::filesystem::path> files;
   std::error_code error;
   if (commands.recipe) {
-    for (const auto& entry : std::filesystem::directory_iterator(commands.recipe->folder, error)) files.insert(entry);
+    for (std::filesystem::recursive_directory_iterator entry(commands.recipe->folder, error);
+         !error && entry != end(entry); entry.increment(error)) {
+      files.insert(*entry);
+      std::error_code unreadable;
+      // A campaign may be kept beside its recipe, and its findings have scripts too.
+      if (exists(entry->path() / "campaign.json", unreadable) || unreadable) entry.disable_recursion_pending();
+    }
   } else {
     for (const std::string& word : PathsInCommand(commands.save + "\n" + commands.restore)) files.emplace(word);
   }

@@ -1,20 +1,15 @@
 #include "harness/driver/sandbox/script_secrets.h"
 
-#include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
+#include "harness/driver/sandbox/script_files.h"
 #include "re2/re2.h"
 
 namespace holdfast::driver {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr uintmax_t kScriptBytesMax = 256 << 10;
 
 void LearnSecretsOfScript(const fs::path& script, Secrets* secrets) {
   static const RE2 kSource(R"re((?:^|[\s;&|])(?:source|\.)[ \t]+["']?((?:\$\([^\n]*\)"?)?[^\s;&|"']+))re", RE2::Latin1);
@@ -28,19 +23,6 @@ void LearnSecretsOfScript(const fs::path& script, Secrets* secrets) {
 }
 
 }  // namespace
-
-std::string TextOfScript(const fs::path& path) {
-  std::error_code error;
-  const uintmax_t bytes = fs::file_size(path, error);
-  if (error || bytes > kScriptBytesMax) return "";
-  std::string text(bytes, '\0');
-  std::ifstream(path, std::ios::binary).read(text.data(), static_cast<std::streamsize>(bytes));
-  return absl::StrContains(text, '\0') ? "" : text;
-}
-
-std::vector<std::string> PathsInCommand(const std::string& command) {
-  return absl::StrSplit(command, absl::ByAnyChar(" \t\n;&|()'\"="), absl::SkipEmpty());
-}
 
 void LearnSecretsOfCommand(const std::string& command, Secrets* secrets) {
   secrets->Learn(command);
