@@ -10,23 +10,15 @@
 #include <cerrno>
 #include <csignal>
 #include <string>
-#include <string_view>
 
 #include "harness/process/errno_status.h"
 
 namespace holdfast::process {
 namespace {
 
-// A script in another namespace may read a server's id from a file. It should not be that of one of its own processes.
-void AvoidSmallIds() {
-  constexpr std::string_view kLastId = "20000";
-  const int file = open("/proc/sys/kernel/ns_last_pid", O_WRONLY | O_CLOEXEC);
-  [[maybe_unused]] const ssize_t written = write(file, kLastId.data(), kLastId.size());
-}
-
-[[noreturn]] void BeInitOfSpace(int line) {
+[[noreturn]] void BeInitOfSpace(int line, ProcessIds ids) {
   std::signal(SIGCHLD, SIG_IGN);  // Orphans leave no zombies.
-  AvoidSmallIds();
+  ChooseProcessIds(ids);
   dup2(line, STDIN_FILENO);
   close_range(STDOUT_FILENO, ~0U, 0);
   for (char byte = 0; read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR;) {
@@ -36,12 +28,12 @@ void AvoidSmallIds() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ProcessSpace>> ProcessSpace::Create() {
+absl::StatusOr<std::unique_ptr<ProcessSpace>> ProcessSpace::Create(ProcessIds ids) {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return ErrnoStatus("pipe");
   // After unshare, this process could start no threads.
   const auto init = static_cast<pid_t>(syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, nullptr, nullptr, nullptr, nullptr));
-  if (init == 0) BeInitOfSpace(ends[0]);
+  if (init == 0) BeInitOfSpace(ends[0], ids);
   const absl::Status cloned = init < 0 ? ErrnoStatus("a namespace for processes") : absl::OkStatus();
   close(ends[0]);
   if (!cloned.ok()) {

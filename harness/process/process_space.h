@@ -9,13 +9,13 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "harness/process/process_ids.h"
 
 namespace holdfast::process {
 
 class ProcessSpace {
  public:
-  // REQUIRES: this process has one thread.
-  static absl::StatusOr<std::unique_ptr<ProcessSpace>> Create();
+  static absl::StatusOr<std::unique_ptr<ProcessSpace>> Create(ProcessIds ids);
   // REQUIRES: the children that were started in it have been waited for.
   ~ProcessSpace();
   ProcessSpace(const ProcessSpace&) = delete;

@@ -207,7 +207,8 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
                                 fault->Poll();
                                 if (parts_.beside->is_running()) beside_ending_ = parts_.beside->Poll();
                               },
-                          .asks_for_checkpoints = AsksForCheckpoints()};
+                          .asks_for_checkpoints = AsksForCheckpoints(),
+                          .is_one_of_two = drill_.fault() == Drill::TWICE || drill_.fault() == Drill::EXPIRY};
   if (!drill_.is_calm()) hooks.on_idle = [this] { writer_.KeepBusy(); };
   if (drill_.action() != Drill::BACKUP) {
     // A fault that finds no operation on the repository has no other place in these commands.
@@ -238,7 +239,9 @@ absl::Status LoadedAction::Meanwhile() {
   }
   const absl::Status begun = parts_.beside->Begin(
       drill_.fault() == Drill::TWICE ? parts_.commands->Backup(backup_ + 1) : parts_.commands->Expire(drill_.keep()),
-      {.on_idle = [this] { writer_.KeepBusy(); }, .before_stop = [this] { writer_.Drain(kLeftLockMax); }});
+      {.on_idle = [this] { writer_.KeepBusy(); },
+       .before_stop = [this] { writer_.Drain(kLeftLockMax); },
+       .is_one_of_two = true});
   if (begun.ok()) beside_ending_ = AwaitSecondCommand(&system_, parts_.beside);
   return begun;
 }

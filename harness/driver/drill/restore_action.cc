@@ -69,7 +69,9 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
                          .call = call,
                          .disk = kind == Drill::SERVER_DISK_FULL || kind == Drill::KILL ? parts_.server_disk : nullptr,
                          .meanwhile = [this] { return ExpireMeanwhile(); }});
-  UserBackup::Hooks hooks{.on_pause = [&fault] { fault.StandStill(); }, .on_poll = [&fault] { fault.Poll(); }};
+  UserBackup::Hooks hooks{.on_pause = [&fault] { fault.StandStill(); },
+                          .on_poll = [&fault] { fault.Poll(); },
+                          .is_one_of_two = kind == Drill::EXPIRY};
   // A server under test may be set not to sync, and a restore may rely on the files of one that was shut down.
   if (parts_.server_disk != nullptr) hooks.after_stop = [&] { status.Update(parts_.server_disk->Sync()); };
   // The watch takes time, so it counts only the first restore, and those that are steps of a plan.
@@ -124,9 +126,8 @@ std::optional<Drill::Call> RestoreAction::CallOnDisk() const {
 // The recovery of the server may be what reads the repository, so the server stands still too.
 absl::Status RestoreAction::ExpireMeanwhile() {
   SystemNodes& nodes = system_.nodes();
-  if (absl::Status begun = parts_.beside->Begin(parts_.commands->Expire(step_.drill().keep()), {}); !begun.ok()) {
-    return begun;
-  }
+  absl::Status begun = parts_.beside->Begin(parts_.commands->Expire(step_.drill().keep()), {.is_one_of_two = true});
+  if (!begun.ok()) return begun;
   const bool is_recovering = !system_.user_backup()->is_running();
   for (uint32_t n = 1; is_recovering && n <= nodes.size(); ++n) nodes.Pause(n);
   expiry_ = AwaitSecondCommand(&system_, parts_.beside);

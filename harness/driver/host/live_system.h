@@ -73,8 +73,8 @@ class LiveSystem {
   SystemNodes& nodes() { return *nodes_; }
   PrivateNetwork* network() { return network_.get(); }  // null: there is none
   RunGuard& guard() { return *guard_; }
-  const Sandbox* sandbox() const { return sandbox_.get(); }  // null: there is none
-  StagedMachine* staged() { return staged_.get(); }          // null: the commands have no stage
+  Sandbox* sandbox() const { return sandbox_.get(); }  // null: there is none
+  StagedMachine* staged() { return staged_.get(); }    // null: the commands have no stage
   const process::StallWatch& stalls() const { return *stalls_; }
   UserBackup* user_backup() { return user_backup_.get(); }  // null: the driver makes the snapshots
   // How much of the cluster may lose its power with these settings of the servers (Description.power_loss).

@@ -205,6 +205,11 @@ absl::Status UserBackup::Begin(Task task, Hooks hooks) {
                                .answer_file = task_.folder.empty() ? PathOf("answer") : "",
                                .mark = Mark()};
   if (system_->staged() != nullptr) system_->staged()->Prepare(task_.job == Job::kRestore, &options);
+  if (hooks_.is_one_of_two && options.is_apart) {
+    auto space = system_->sandbox()->SpaceOfCommands();
+    if (!space.ok()) return space.status();
+    options.space = *std::move(space);
+  }
   auto command = UserCommand::Start(options);
   if (!command.ok()) return command.status();
   command_ = *std::move(command);

@@ -85,6 +85,8 @@ class UserBackup {
     std::function<void()> after_image = nullptr;  // The command waits for the image that was just made.
     std::function<void()> on_poll = nullptr;      // Called every few milliseconds.
     bool asks_for_checkpoints = true;             // during a backup
+    // Two such commands see each other's processes, since a lock may be judged by the process id in it.
+    bool is_one_of_two = false;
   };
   // The rest of what is known of the last command.
   struct Details {

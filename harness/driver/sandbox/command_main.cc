@@ -2,8 +2,8 @@
 //
 // Usage: holdfast-command NETWORK APART WATCHED OPTIONS PROGRAM [ARGUMENT...]. NETWORK is
 // the path of a network namespace to run in, or "-". With APART = 1 the command gets a namespace for processes, in
-// which it sees and signals only its own. Standard input is the line to Holdfast. The exit status is that of the
-// command, as a shell reports it.
+// which it sees and signals only its own. With 2 this program is in such a namespace already. Standard input is the
+// line to Holdfast. The exit status is that of the command, as a shell reports it.
 
 #include <fcntl.h>
 #include <poll.h>
@@ -25,6 +25,7 @@
 #include "harness/driver/sandbox/call_listener.h"
 #include "harness/driver/sandbox/command_watch.h"
 #include "harness/process/own_proc.h"
+#include "harness/process/process_ids.h"
 
 namespace holdfast::driver {
 namespace {
@@ -40,13 +41,14 @@ enum Argument { kNetwork = 1, kApart, kWatched, kOptions, kProgram };
 
 int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) : WEXITSTATUS(ending); }
 
-// The parent of the command. In a namespace it is process 1, whose end takes all others with it.
+// The parent of the command. In a namespace of its own it is process 1, whose end takes all others with it.
 [[noreturn]] void BeInit(char** argv, int to_watch) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (std::string_view(argv[kNetwork]) != "-" && setns(open(argv[kNetwork], O_RDONLY | O_CLOEXEC), CLONE_NEWNET) != 0) {
     GiveUp("the network of the server");
   }
-  if (argv[kApart][0] == '1' && !process::MountOwnProc()) GiveUp("mounting /proc");
+  if (argv[kApart][0] == '1') process::ChooseProcessIds(process::ProcessIds::kOfCommands);
+  if (argv[kApart][0] != '0' && !process::MountOwnProc()) GiveUp("mounting /proc");
   for (const auto& [source, target] : CommandWatch::Options::FromText(argv[kOptions]).mounts) {
     if (access(source.c_str(), F_OK) != 0) continue;
     if (mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0) GiveUp(target.c_str());

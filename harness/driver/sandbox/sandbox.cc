@@ -106,7 +106,8 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Enter(const std::string& work_
   status.Update(BringUpLoopback());
   if (!status.ok()) return status;
   for (const std::string& folder : options.writable) sandbox->writable_[folder] = ListFolder(folder);
-  absl::StatusOr<std::unique_ptr<process::ProcessSpace>> servers = process::ProcessSpace::Create();
+  absl::StatusOr<std::unique_ptr<process::ProcessSpace>> servers =
+      process::ProcessSpace::Create(process::ProcessIds::kOfServers);
   if (!servers.ok()) return servers.status();
   sandbox->servers_ = *std::move(servers);
   return sandbox;
@@ -115,6 +116,14 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Enter(const std::string& work_
 Sandbox::~Sandbox() {
   for (const EnteredView::Layer& layer : view_.layers) close(layer.lower);
   close(view_.memory);
+}
+
+absl::StatusOr<std::shared_ptr<process::ProcessSpace>> Sandbox::SpaceOfCommands() {
+  if (std::shared_ptr<process::ProcessSpace> in_use = commands_.lock()) return in_use;
+  absl::StatusOr<std::shared_ptr<process::ProcessSpace>> space =
+      process::ProcessSpace::Create(process::ProcessIds::kOfCommands);
+  if (space.ok()) commands_ = *space;
+  return space;
 }
 
 absl::Status Sandbox::Room() const {

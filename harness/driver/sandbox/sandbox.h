@@ -48,6 +48,9 @@ class Sandbox {
   const EnteredView& view() const { return view_; }
   // Returns the value of NodeProcess::Options::processes for servers.
   int space_of_servers() const { return servers_->file(); }
+  // Returns the namespace for commands that run at the same time. It ends, with all that they have left, when the last
+  // of them gives it up.
+  absl::StatusOr<std::shared_ptr<process::ProcessSpace>> SpaceOfCommands();
   // ResourceExhausted: the memory for changed files is full.
   absl::Status Room() const;
   // ResourceExhausted: this line of a command that has failed tells of something that the overlay can't do.
@@ -61,6 +64,7 @@ class Sandbox {
   const EnteredView view_;
   std::map<std::string, FolderListing> writable_;  // as they were at first
   std::unique_ptr<process::ProcessSpace> servers_;
+  std::weak_ptr<process::ProcessSpace> commands_;
 };
 
 }  // namespace holdfast::driver

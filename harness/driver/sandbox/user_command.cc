@@ -172,8 +172,16 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
   if (launch.binary.empty()) return absl::NotFoundError("the program holdfast-command is not beside this one");
   const absl::StatusOr<std::string> env = FindProgram("env");
   if (!env.ok()) return env.status();
-  launch.arguments = {options.network < 0 ? "-" : absl::StrCat("/proc/", getpid(), "/fd/", options.network),
-                      options.is_apart ? "1" : "0", options.watch ? "1" : "0", watch.Text(), *env};
+  if (options.space) {
+    launch.processes = options.space->file();
+    launch.network = options.network;
+  }
+  launch.arguments = {
+      options.network == launch.network ? "-" : absl::StrCat("/proc/", getpid(), "/fd/", options.network),
+      options.space      ? "2"
+      : options.is_apart ? "1"
+                         : "0",
+      options.watch ? "1" : "0", watch.Text(), *env};
   for (const std::string& variable : options.environment) {
     if (variable.find('=') + 1 == variable.size()) {
       launch.arguments.push_back("--unset=" + variable.substr(0, variable.size() - 1));
@@ -192,13 +200,14 @@ absl::StatusOr<std::unique_ptr<UserCommand>> UserCommand::Start(const Options& o
   absl::StatusOr<std::unique_ptr<process::NodeProcess>> process = process::NodeProcess::Start(launch);
   close(ends[1]);
   if (launch.output >= 0) close(launch.output);
-  if (process.ok()) return std::unique_ptr<UserCommand>(new UserCommand(*std::move(process), ends[0]));
+  if (process.ok()) return std::unique_ptr<UserCommand>(new UserCommand(options.space, *std::move(process), ends[0]));
   close(ends[0]);
   return process.status();
 }
 
-UserCommand::UserCommand(std::unique_ptr<process::NodeProcess> process, int line)
-    : process_(std::move(process)), line_(line) {}
+UserCommand::UserCommand(std::shared_ptr<process::ProcessSpace> space, std::unique_ptr<process::NodeProcess> process,
+                         int line)
+    : space_(std::move(space)), process_(std::move(process)), line_(line) {}
 
 UserCommand::~UserCommand() { close(line_); }
 

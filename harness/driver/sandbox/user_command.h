@@ -17,6 +17,7 @@
 #include "harness/driver/sandbox/command_watch.h"
 #include "harness/plan/plan.pb.h"
 #include "harness/process/node_process.h"
+#include "harness/process/process_space.h"
 
 namespace holdfast::driver {
 
@@ -62,6 +63,8 @@ class UserCommand {
     std::string answer_file = {};        // Not empty: the standard output goes there, and not to `output_file`.
     std::string mark = {};               // "NAME=value": a variable that the command has, and its watch has not
     DataMounts mounts = {};              // One whose source is not there is left out. REQUIRES: is_apart.
+    // Not null: it runs there, and sees the other commands that do. REQUIRES: is_apart.
+    std::shared_ptr<process::ProcessSpace> space = {};
   };
   static absl::StatusOr<std::unique_ptr<UserCommand>> Start(const Options& options);
   ~UserCommand();  // kills it
@@ -83,9 +86,10 @@ class UserCommand {
   uint64_t ElapsedMs() const;
 
  private:
-  UserCommand(std::unique_ptr<process::NodeProcess> process, int line);
+  UserCommand(std::shared_ptr<process::ProcessSpace> space, std::unique_ptr<process::NodeProcess> process, int line);
   Request Take(const std::string& packet);
 
+  const std::shared_ptr<process::ProcessSpace> space_;  // It outlives the process.
   const std::unique_ptr<process::NodeProcess> process_;
   const int line_;
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
