@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from verdicts import DISK, SANDBOX, need_abilities, need_system, status_of
+from verdicts import DISK, SANDBOX, need_abilities, need_system, plan, status_of
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 DUMP = """copy=$(mktemp); trap 'rm -f $copy' EXIT; sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"; gzip -1 <$copy"""
@@ -113,8 +113,32 @@ class Recipes(unittest.TestCase):
         self.assertRegex(self.call(0, *self.RUN), r"No failure in (\d+) of \1 entries of the list")
         (self.recipe / "notes.txt").write_text("It has passed.")
         self.call(0, "run", "--resume")
+        (self.recipe / "lib").mkdir()
+        (self.recipe / "lib/common.sh").write_text("true")
+        self.assertIn("the scripts have changed", self.call(2, "run", "--resume"))
+        (self.recipe / "lib/common.sh").unlink()
         self.change("restore", "gunzip", "true")
         self.assertIn("the scripts have changed", self.call(2, "run", "--resume"))
+
+    def test_a_lock_with_a_process_id_holds_as_on_one_machine(self) -> None:
+        # All backups are lost if the id says another thing than flock, about a run that has ended or about one that goes on.
+        self.change("backup", "name=", """cd "$HOLDFAST_STATE"; exec 9>lock
+            flock -n 9 && by_flock=free || by_flock=taken
+            kill -0 "$(cat pid)" && by_id=taken || by_id=free
+            [ $by_id = $by_flock ] || rm "$HOLDFAST_REPOSITORY"/*.gz
+            [ $by_flock = free ]; echo $$ >pid; cd "$HOLDFAST_REPOSITORY"; name=""")
+        self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "2 struck, 2 pass")
+
+    def test_a_fault_at_the_last_operation_strikes_in_replays_that_have_fewer(self) -> None:
+        # Only the first run has four renames, and only the failure of the last one is overlooked.
+        marks = self.top / "marks"
+        marks.mkdir()
+        self.change("backup", "mv $name.part $name.gz",
+                    f"mv $name.part 1.gz; [ -e {marks}/seen ] || {{ mv 1.gz 2.gz; mv 2.gz 1.gz; }}; "
+                    f"mv 1.gz $name.gz || touch {marks}/seen")
+        fault = 'is_calm: true fault: IO_ERROR at_permille: 1000 call { program: "mv" operation: "rename" shape: "*" nth: 4 }'
+        (self.top / "plan").write_text(plan(fault))
+        self.assertIn("in 2 of 2 repeats", self.call(1, "run", "--plan=plan", "--no-minimize", "--repeat=2", f"--writable={marks}"))
 
     def test_the_headline_names_a_shard(self) -> None:
         self.assertIn("entries of shard 90/100 of the list", self.call(0, *self.RUN, "--seed=1", "--shard=90/100"))

@@ -79,7 +79,7 @@ MISTAKES = [
             "The restore command gives status 1 for a segment that it can't read, as a plain cp does.",
             [Change("restore-wal", 'cp "$1" "$2" || exit 200', 'cp "$1" "$2"')],
             # The segment that can't be read lies far behind those of the backup, without which the server would not start.
-            Finding("restore.hides-failure", "although the opening of wal/",
+            Finding("restore.hides-failure", "although the (opening|read) of wal/",
                     plan(BACKUP, *[ARCHIVE] * 12, 'action: RESTORE target: LATEST restore_fault: IO_ERROR '
                          'call { program: "cp" operation: "open" shape: "wal/#" nth: 11 }', FORMAT="tar"))),
     Mistake("expiry-removes-needed-wal", "pg_basebackup",

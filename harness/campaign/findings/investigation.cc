@@ -10,6 +10,8 @@
 #include "harness/campaign/findings/minimize_run.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/history/utf8.h"
+#include "harness/plan/drill_calls.h"
+#include "harness/run/drill/drill_tally.h"
 #include "harness/run/violation_record.h"
 
 namespace holdfast::campaign {
@@ -136,7 +138,26 @@ bool IsOfCommands(const run::Result& result) {
          ((checker == "restore" || checker == "node") && result.counters().own_commands() > 0);
 }
 
-absl::StatusOr<Finding> InvestigateLive(const PendingFinding& failing, Options options) {
+// The list of faults counts operations after a saved state. A new server may make fewer, for example since it has not
+// been restarted, and a fault at the last one would then miss in each replay. Returns the trial that strikes there.
+Trial FittedToNewServer(Trial trial, const Options& options) {
+  auto& steps = *trial.mutable_plan()->mutable_steps();
+  const auto step = std::find_if(steps.begin(), steps.end(), [](const plan::Step& one) {
+    return one.drill().at_permille() == 1000 && one.drill().call().nth() > 1;
+  });
+  if (step == steps.end() || (options.repeats == 0 && options.minimize_ms_max == 0)) return trial;
+  Tell(options, "trying it on a new server");
+  const absl::StatusOr<TrialReport> report = RunIsolated(trial, {.system = options.system}, options.isolated());
+  if (!report.ok() || report->result().idle_steps().empty()) return trial;
+  plan::Drill::Call* const call = step->mutable_drill()->mutable_call();
+  const uint64_t count =
+      plan::CountOf(*call, run::CallsByStep(report->result())[static_cast<uint32_t>(step - steps.begin())]);
+  if (count > 0) call->set_nth(std::min(call->nth(), count));
+  return trial;
+}
+
+absl::StatusOr<Finding> InvestigateLive(PendingFinding failing, Options options) {
+  *failing.mutable_trial() = FittedToNewServer(failing.trial(), options);
   Finding finding = AsFound(failing);
   const bool is_of_commands = IsOfCommands(failing.result());
   if (is_of_commands) {

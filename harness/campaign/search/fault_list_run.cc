@@ -15,6 +15,7 @@
 #include "harness/plan/drill_calls.h"
 #include "harness/plan/generate/drill_plans.h"
 #include "harness/plan/generate/fault_list.h"
+#include "harness/run/drill/drill_tally.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -24,19 +25,6 @@ constexpr uint32_t kTriesMax = 4;
 constexpr uint32_t kFirstRankInBands = 3;
 // With this seed the repository has the rules of XFS, which keeps less than ext4.
 constexpr uint64_t kSeedOfList = 1;
-
-std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const run::Result& result) {
-  std::map<uint32_t, std::vector<plan::Drill::Call>> steps;
-  for (const run::DrillTally::Calls& calls : result.drill().calls()) {
-    plan::Drill::Call& call = steps[calls.step() - 1].emplace_back();
-    call.set_program(calls.program());
-    call.set_operation(calls.operation());
-    call.set_shape(calls.shape());
-    call.set_is_short(calls.is_short());
-    call.set_nth(calls.count());
-  }
-  return steps;
-}
 
 // A change to another saved state copies much of the repository. So the later ranks form ever wider bands, in which the
 // entries of one state stay together.
@@ -213,7 +201,7 @@ class ChoiceSetRun {
     }
     if (!drill->has_call()) return false;
     const uint64_t count =
-        std::min(plan::CountOf(drill->call(), CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
+        std::min(plan::CountOf(drill->call(), run::CallsByStep(result)[entry->shared_steps()]), drill->call().nth());
     const uint64_t margin = tries == 1 ? 0 : 1 + count * (tries - 2) / 10;
     if (count > 0) drill->mutable_call()->set_nth(count > margin ? count - margin : 1);
     return count > 0 || tries == 1;
@@ -221,7 +209,7 @@ class ChoiceSetRun {
 
   void AddEntriesAfter(const plan::ListEntry& counting, const run::Result& result) {
     plan::CountedHistory counted;
-    std::map<uint32_t, std::vector<plan::Drill::Call>> calls = CallsByStep(result);
+    std::map<uint32_t, std::vector<plan::Drill::Call>> calls = run::CallsByStep(result);
     const uint64_t sound_steps =
         result.verdict() == run::Result::VACUOUS ? 0 : result.counters().steps() - (IsFailure(result) ? 1 : 0);
     for (uint32_t step = counting.shared_steps(); step < sound_steps; ++step)

@@ -179,4 +179,17 @@ void AddDrillTally(const DrillTally& tally, DrillTally* total) {
   }
 }
 
+std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const Result& result) {
+  std::map<uint32_t, std::vector<plan::Drill::Call>> steps;
+  for (const DrillTally::Calls& calls : result.drill().calls()) {
+    plan::Drill::Call& call = steps[calls.step() - 1].emplace_back();
+    call.set_program(calls.program());
+    call.set_operation(calls.operation());
+    call.set_shape(calls.shape());
+    call.set_is_short(calls.is_short());
+    call.set_nth(calls.count());
+  }
+  return steps;
+}
+
 }  // namespace holdfast::run

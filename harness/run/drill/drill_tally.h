@@ -4,6 +4,8 @@
 #define HARNESS_RUN_DRILL_DRILL_TALLY_H_
 
 #include <cstdint>
+#include <map>
+#include <vector>
 
 #include "harness/check/backups/drill_judge.h"
 #include "harness/cluster/drill_site.h"
@@ -57,6 +59,9 @@ void CountObjects(const check::DrillJudge::Comparison& comparison, const std::ve
 void CountTime(uint64_t ms, DrillTally::Times* times);
 
 void AddDrillTally(const DrillTally& tally, DrillTally* total);
+
+// Returns the operations that a run has counted, by the index of their step. `nth` is their count.
+std::map<uint32_t, std::vector<plan::Drill::Call>> CallsByStep(const Result& result);
 
 }  // namespace holdfast::run
 
