@@ -150,7 +150,7 @@ endforeach()
 # After the colon stands the folder into which ./dev installs a version that Debian lacks.
 foreach(entry pg_dump:postgres-18 pg_basebackup:postgres-18 volumes pgbackrest barman restic etcdctl mongodump:mongodb
     valkey-files:valkey ldb backup-engine:rocksdb-11 mariadb-dump mariadb-backup mariadb-binlog mydumper mysqldump:mysql mysql-clone:mysql
-    sqlite-backup sqlite-vacuum sqlite-dump)
+    sqlite-backup sqlite-vacuum sqlite-dump litestream:litestream)
   string(REGEX MATCH "^[^:]+" recipe ${entry})
   string(REGEX MATCH "[^:]+$" folder ${entry})
   file(STRINGS recipes/${recipe}/recipe.textproto system REGEX "^system: ")

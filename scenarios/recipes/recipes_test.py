@@ -27,7 +27,8 @@ COPIES = {"pick-backup": ["pg_basebackup", "pgbackrest", "barman"],
           **dict.fromkeys(["list", "expire"], ["pg_dump", "mongodump", "etcdctl", "valkey-files", "volumes",
                                                "mariadb-dump", "mydumper", "mysqldump", "mysql-clone",
                                                "sqlite-backup", "sqlite-vacuum", "sqlite-dump"])}
-FAIL_WITHOUT_FAULTS = {"litestream": "it meets the defect lost-while-stopped of docs/defects/sqlite.md"}
+# The other values meet a known defect even without a fault.
+SAFE_CHOICES = {"litestream": ["--setting=WAL=truncated"]}
 
 
 def changed_files(mistake: Mistake) -> dict[str, str]:
@@ -57,8 +58,6 @@ def option_of(recipe: str, name: str) -> list[str]:
 
 def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Path], search: list[str]) -> None:
     """`search` has the flags for the list of faults, or none."""
-    if recipe in FAIL_WITHOUT_FAULTS:
-        raise unittest.SkipTest(FAIL_WITHOUT_FAULTS[recipe])
     flags = [f"--programs={folder}" for folder in programs]
     need_system(holdfast, *option_of(recipe, "system"), *flags)
     path = os.pathsep.join([*(str(folder / "bin") for folder in programs), os.environ["PATH"]])
@@ -70,7 +69,7 @@ def check(recipe: str, mistake: Mistake | None, holdfast: str, programs: list[Pa
         copy = shutil.copytree(HERE / recipe, Path(folder, recipe))
         for file, text in (changed_files(mistake) if mistake else {}).items():
             (copy / file).write_text(text)
-        command = [holdfast, "run", *flags, f"--recipe={copy}"]
+        command = [holdfast, "run", *flags, f"--recipe={copy}", *SAFE_CHOICES.get(recipe, [])]
         if not mistake:
             limit = search or ["--faults=none", "--plans=1", "--seed=1"]
             expect_pass(run_once([*command, *limit], jobs=2 if search else 1), " held in [1-9]")

@@ -102,6 +102,9 @@ bool ClauseHolds(const nlohmann::json& clause, const check::Violation& violation
     return code == violation.code || code == violation.checker + ".*";
   };
   if (clause.contains("codes") && std::ranges::none_of(clause.value("codes", Patterns()), is_its_code)) return false;
+  for (const std::string& name : clause.value("without_facts", Patterns())) {
+    if (HasFacts(violation.facts, {{name, "."}})) return false;
+  }
   return HasFacts(violation.facts, clause.value("facts", NamedPatterns())) &&
          ContainsPatterns(violation, clause.value("contains", Patterns())) &&
          HasDifferences(violation.differences, clause) &&

@@ -5,6 +5,7 @@
 //
 //   "codes": [...]             the code is one of these; "counters.*" names all codes of a checker
 //   "facts": {NAME: PATTERN}   a fact of that name has the pattern
+//   "without_facts": [NAME...] no fact has one of these names
 //   "contains": [PATTERN...]   each pattern is in some fact or difference
 //   "difference": {...}        one difference has these patterns in its kind, name, change, expected and seen
 //   "first_difference": {...}  the first one has them

@@ -90,6 +90,10 @@ TEST(FindingTextTest, ADefectThatNeedsACheckpointIsNotNamedWithoutOne) {
   EXPECT_TRUE(ResembledNames(finding).empty());
   plan->mutable_steps(1)->set_salt(1);
   EXPECT_THAT(ResembledNames(finding), ::testing::ElementsAre("litestream-lost-while-stopped"));
+  run::Violation::Fact* const fault = finding.result.mutable_violations(0)->add_facts();
+  fault->set_name("fault");
+  fault->set_text("litestream was killed");
+  EXPECT_TRUE(ResembledNames(finding).empty());
 }
 
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
@@ -107,8 +111,8 @@ TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
 void ExpectValidClause(const nlohmann::json& clause) {
   SCOPED_TRACE(clause.dump());
   for (const auto& condition : clause.items()) {
-    EXPECT_THAT(condition.key(), ::testing::AnyOf("codes", "facts", "contains", "difference", "first_difference",
-                                                  "settings", "steps", "commands"));
+    EXPECT_THAT(condition.key(), ::testing::AnyOf("codes", "facts", "without_facts", "contains", "difference",
+                                                  "first_difference", "settings", "steps", "commands"));
     for (const auto& pattern : condition.value()) EXPECT_TRUE(RE2(pattern.get<std::string>()).ok());
   }
   for (const auto& [name, pattern] : clause.value("facts", std::map<std::string, std::string>())) {
