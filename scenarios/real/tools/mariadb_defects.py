@@ -50,6 +50,21 @@ def mydumper_last_write(control: bool) -> Outcome:
     return "mydumper fails", f"mydumper and myloader succeed, and the table of 100 rows has {server.sql(COUNT)}"
 
 
+def mydumper_ignores_rename(control: bool) -> Outcome:
+    """The rename of the file metadata.partial fails, with which a dump ends. In the control its creation fails."""
+    server = with_rows()
+    login = ["--user=root", f"--socket={server.data}.sock"]
+    print(run("mydumper", "--version"))
+    if fails_under("openat" if control else "/^rename", "error=EIO", "dump/metadata.partial",
+                   "mydumper", *login, "--database=d", f"--outputdir={os.path.abspath('dump')}"):
+        return "mydumper fails", "mydumper fails"
+    try:
+        run("myloader", *login, "--overwrite-tables", "--directory=dump")
+    except Failed:
+        return "mydumper fails", "mydumper succeeds, and myloader fails"
+    return "the dump restores", "the dump restores"
+
+
 def binlog_ignores_full_disk(control: bool) -> Outcome:
     """The disk fills up while mariadb-binlog fetches a file of the binlog. The control copies the file with dd."""
     server = with_rows("--log-bin=binlog")
@@ -90,6 +105,7 @@ DEFECTS = {
     "mariadb-backup-last-write": backup_ignores_last_write,
     "mariadb-backup-statistics": backup_ignores_statistics,
     "mydumper-last-write": mydumper_last_write,
+    "mydumper-rename": mydumper_ignores_rename,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
 }
 
