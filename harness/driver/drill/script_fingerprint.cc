@@ -1,5 +1,7 @@
 #include "harness/driver/drill/script_fingerprint.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -11,27 +13,49 @@
 #include "sut/base/prng.h"
 
 namespace holdfast::driver {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::set<fs::path> FilesOfRecipe(const fs::path& folder) {
+  std::set<fs::path> files;
+  std::error_code error;
+  for (fs::recursive_directory_iterator entry(folder, fs::directory_options::follow_directory_symlink, error);
+       !error && entry != fs::end(entry); entry.increment(error)) {
+    files.insert(*entry);
+    std::error_code unreadable;
+    // A campaign may be kept beside its recipe, and its findings have scripts too.
+    if (fs::exists(entry->path() / "campaign.json", unreadable) || unreadable) entry.disable_recursion_pending();
+  }
+  return files;
+}
+
+bool IsScriptOrSettings(const fs::path& file) {
+  constexpr std::array kEndings = {".sh",  ".bash", ".py",  ".textproto", ".conf",
+                                   ".cnf", ".env",  ".ini", ".yml",       ".yaml"};
+  return access(file.c_str(), X_OK) == 0 || std::ranges::count(kEndings, file.extension().string()) > 0 ||
+         TextOfScript(file).starts_with("#!");
+}
+
+}  // namespace
 
 uint64_t FingerprintOfScripts(const BackupCommands& commands) {
-  constexpr std::array kEndings = {".sh", ".bash", ".py", ".textproto", ".conf", ".cnf"};
-  std::set<std::filesystem::path> files;
+  const auto words = PathsInCommand(commands.save + "\n" + commands.restore);
+  std::set<fs::path> files =
+      commands.recipe ? FilesOfRecipe(commands.recipe->folder) : std::set<fs::path>(words.begin(), words.end());
   std::error_code error;
-  if (commands.recipe) {
-    for (std::filesystem::recursive_directory_iterator entry(commands.recipe->folder, error);
-         !error && entry != end(entry); entry.increment(error)) {
-      files.insert(*entry);
-      std::error_code unreadable;
-      // A campaign may be kept beside its recipe, and its findings have scripts too.
-      if (exists(entry->path() / "campaign.json", unreadable) || unreadable) entry.disable_recursion_pending();
-    }
-  } else {
-    for (const std::string& word : PathsInCommand(commands.save + "\n" + commands.restore)) files.emplace(word);
+  std::erase_if(files, [&error](const fs::path& file) { return !fs::is_regular_file(file, error); });
+  std::string scripts;
+  for (const fs::path& file : files) {
+    if (commands.recipe && IsScriptOrSettings(file)) scripts += TextOfScript(file);
   }
+  const auto named = PathsInCommand(scripts);
   uint64_t hash = 1;
-  for (const std::filesystem::path& file : files) {
+  for (const fs::path& file : files) {
+    const auto names_it = [&file](const fs::path& word) { return word.filename() == file.filename(); };
+    if (!IsScriptOrSettings(file) && std::ranges::none_of(named, names_it)) continue;
     const std::string text = TextOfScript(file);
-    const bool is_script = text.starts_with("#!") || std::ranges::count(kEndings, file.extension().string()) > 0;
-    if (is_script) hash = sut::Mix({hash, sut::MixString(text)});
+    hash = sut::Mix({hash, text.empty() ? fs::file_size(file, error) : sut::MixString(text)});
   }
   return hash;
 }

@@ -20,7 +20,7 @@ std::string TextOfScript(const std::filesystem::path& path) {
 }
 
 std::vector<std::string> PathsInCommand(const std::string& command) {
-  return absl::StrSplit(command, absl::ByAnyChar(" \t\n;&|()'\"="), absl::SkipEmpty());
+  return absl::StrSplit(command, absl::ByAnyChar(" \t\n;&|<()'\"="), absl::SkipEmpty());
 }
 
 }  // namespace holdfast::driver
