@@ -3,10 +3,14 @@
 #ifndef HARNESS_PROCESS_OWN_PROC_H_
 #define HARNESS_PROCESS_OWN_PROC_H_
 
+#include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <unistd.h>
 
+#include <array>
 #include <cerrno>
+#include <cstring>
 #include <initializer_list>
 
 namespace holdfast::process {
@@ -22,6 +26,18 @@ inline bool MountOwnProc() {
     if (!is_protected && errno != ENOENT) return false;
   }
   return true;
+}
+
+// Overwrites this process's argv after the program's name. A script that looks for another run of itself, as with
+// `pgrep -f`, would find its name there. Allocates no memory.
+inline void HideArguments() {
+  const int file = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
+  std::array<char, 4096> part{};
+  size_t bytes = 0;
+  for (ssize_t got = 0; (got = read(file, part.data(), part.size())) > 0;) bytes += static_cast<size_t>(got);
+  close(file);
+  const size_t name = std::strlen(program_invocation_name);
+  if (bytes > name) std::memset(program_invocation_name + name, 0, bytes - name);
 }
 
 }  // namespace holdfast::process

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "harness/process/errno_status.h"
+#include "harness/process/own_proc.h"
 
 namespace holdfast::process {
 namespace {
@@ -19,6 +20,7 @@ namespace {
 [[noreturn]] void BeInitOfSpace(int line, ProcessIds ids) {
   std::signal(SIGCHLD, SIG_IGN);  // Orphans leave no zombies.
   ChooseProcessIds(ids);
+  HideArguments();
   dup2(line, STDIN_FILENO);
   close_range(STDOUT_FILENO, ~0U, 0);
   for (char byte = 0; read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR;) {

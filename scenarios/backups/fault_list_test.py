@@ -110,13 +110,14 @@ class Recipes(unittest.TestCase):
         return done.stdout
 
     def test_a_pass_does_not_count_for_a_changed_recipe(self) -> None:
+        self.change("restore", "name=", '. "$HOLDFAST_RECIPE/lib/settings" || true; name=')
         self.assertRegex(self.call(0, *self.RUN), r"No failure in (\d+) of \1 entries of the list")
         (self.recipe / "notes.txt").write_text("It has passed.")
         self.call(0, "run", "--resume")
         (self.recipe / "lib").mkdir()
-        (self.recipe / "lib/common.sh").write_text("true")
+        (self.recipe / "lib/settings").write_text("true")
         self.assertIn("the scripts have changed", self.call(2, "run", "--resume"))
-        (self.recipe / "lib/common.sh").unlink()
+        (self.recipe / "lib/settings").unlink()
         self.change("restore", "gunzip", "true")
         self.assertIn("the scripts have changed", self.call(2, "run", "--resume"))
 
@@ -128,6 +129,18 @@ class Recipes(unittest.TestCase):
             [ $by_id = $by_flock ] || rm "$HOLDFAST_REPOSITORY"/*.gz
             [ $by_flock = free ]; echo $$ >pid; cd "$HOLDFAST_REPOSITORY"; name=""")
         self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "2 struck, 2 pass")
+
+    def test_a_script_finds_and_signals_only_its_own_processes(self) -> None:
+        self.change("backup", "name=", """trap 'trap "" TERM; kill 0' EXIT
+            pgrep -f '/backup\\b|=mine' >"$HOLDFAST_STATE/runs"; [ "$(<"$HOLDFAST_STATE/runs")" = $$ ] || exit 0; name=""")
+        self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=EXPIRY"), r" ([1-9]) struck, \1 pass")
+
+    def test_two_backups_at_once_have_different_seconds_and_leave_no_process(self) -> None:
+        # The first one ends well after the second one, whose child would have removed the backups by then.
+        self.change("backup", "name=$(date +%s);", 'name=$(date +%s); [ ! -e $name.part ] || rm *.gz; ! ls *.part >&2 || later=yes;')
+        self.change("backup", "echo $name.gz", """if [ "${later-}" ]; then (sleep 3; rm *.gz) & touch late
+            elif [ -e late ]; then rm late; sleep 4; fi; echo $name.gz""")
+        self.assertIn("2 struck, 2 pass", self.call(0, "enumerate", "--folders=0", "--fault=TWICE"))
 
     def test_a_fault_at_the_last_operation_strikes_in_replays_that_have_fewer(self) -> None:
         # Only the first run has four renames, and only the failure of the last one is overlooked.

@@ -53,6 +53,13 @@ CommandFault CommandFaultOf(Drill::Fault fault) {
   }
 }
 
+// Returns the beginning of that second.
+absl::Time AwaitNextSecond(LiveSystem* system) {
+  const absl::Time time = absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()) + 1);
+  while (absl::Now() < time + absl::Milliseconds(kActionPollMs)) system->channel().Run(kActionPollMs);
+  return time;
+}
+
 }  // namespace
 
 void CountedOperations::Add(const std::vector<Drill::Call>& newer) {
@@ -237,6 +244,8 @@ absl::Status LoadedAction::Meanwhile() {
     LetTimePass();
     return absl::OkStatus();
   }
+  // Scripts name their backups after the second.
+  if (drill_.fault() == Drill::TWICE) AwaitNextSecond(&system_);
   const absl::Status begun = parts_.beside->Begin(
       drill_.fault() == Drill::TWICE ? parts_.commands->Backup(backup_ + 1) : parts_.commands->Expire(drill_.keep()),
       {.on_idle = [this] { writer_.KeepBusy(); },
@@ -268,9 +277,7 @@ void LoadedAction::Checkpoint() {
 // Tools choose the base backup by whole seconds. No transaction is open at that time, and one follows it, since
 // recovery stops only when it meets a later commit.
 absl::Status LoadedAction::MarkTime(DrillSite::Period* period) {
-  const absl::Time time = absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()) + 1);
-  while (absl::Now() < time + absl::Milliseconds(kActionPollMs)) system_.channel().Run(kActionPollMs);
-  period->time = absl::FormatTime("%Y-%m-%d %H:%M:%S+00", time, absl::UTCTimeZone());
+  period->time = absl::FormatTime("%Y-%m-%d %H:%M:%S+00", AwaitNextSecond(&system_), absl::UTCTimeZone());
   if (writer_.Commit(kUnhinderedCommitMax)) return absl::OkStatus();
   return absl::UnavailableError("the sample database takes no transaction: " + writer_.last_refusal());
 }

@@ -306,7 +306,7 @@ UserBackup::Ending UserBackup::End() {
       !staged.ok()) {
     details_.health.Update(absl::Status(staged.code(), secrets_.Masked(std::string(staged.message()))));
   }
-  if (!commands_.is_sandboxed()) Family().End(kCommandStopMs);
+  if (!commands_.is_sandboxed() || hooks_.is_one_of_two) Family().End(kCommandStopMs);
   const bool is_good = end && end->signal == 0 && end->exit_code == 0;
   const std::string failure = end ? absl::StrCat("failed (", end->Text(), ")") : "did not end in time";
   if (details_.complaint.empty() || !end) details_.complaint = "it " + failure;

@@ -21,6 +21,7 @@
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "harness/driver/sandbox/call_listener.h"
 #include "harness/driver/sandbox/command_watch.h"
@@ -56,10 +57,16 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
   const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
   ExposeCalls(argv[kWatched][0] == '1' ? ExposedCalls::kAll : ExposedCalls::kSyncs, to_watch);
   close(to_watch);
+  // `kill 0` must reach neither Holdfast nor this process. Without a sandbox, sudo may need the terminal.
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  if (argv[kApart][0] != '0' && setsid() > 0) sigfillset(&blocked);
+  sigprocmask(SIG_BLOCK, &blocked, nullptr);
   const pid_t command = fork();
   if (command < 0) GiveUp("fork");
   if (command == 0) {
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0);
+    sigprocmask(SIG_UNBLOCK, &blocked, nullptr);
     std::signal(SIGPIPE, SIG_DFL);
     dup2(nothing, STDIN_FILENO);
     execv(argv[kProgram], argv + kProgram);
@@ -102,6 +109,10 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "Holdfast starts this program itself.\n");
     return 2;
   }
+  std::vector<std::string> words(argv, argv + argc);
+  std::vector<char*> copy(words.size() + 1);
+  for (size_t i = 0; i < words.size(); ++i) copy[i] = words[i].data();
+  holdfast::process::HideArguments();
   // Nothing can fork after the end of process 1 of its namespace, as a sanitizer would at an ordinary exit.
-  _exit(holdfast::driver::RunUserCommand(argv));
+  _exit(holdfast::driver::RunUserCommand(copy.data()));
 }
