@@ -103,8 +103,9 @@ class RunningCampaign {
   // Writes the plan to a folder before it is made smaller, if there is room.
   void KeepAsFound(PendingFinding* pending);
   // Turns each pending finding into a cause, or counts it as a part of one. A stop leaves the rest for a campaign that
-  // goes on.
+  // goes on, except those of defects that the user has listed, which need no run.
   void SettlePending();
+  bool IsOfListedDefect(const PendingFinding& pending) const;
   void Settle(const PendingFinding& pending);
   bool IsWorthInvestigating(const StoredCause& same_report) const;
   void JoinCause(const PendingFinding& pending, const Finding& finding);

@@ -86,9 +86,21 @@ void RunningCampaign::KeepAsFound(PendingFinding* pending) {
   Publish();
 }
 
+bool RunningCampaign::IsOfListedDefect(const PendingFinding& pending) const {
+  const KnownCause* const listed = options_.known.FindAll(ResembledNames(AsFound(pending)));
+  return listed != nullptr && !KnownCauses::IsExpired(*listed, Context().today);
+}
+
 void RunningCampaign::SettlePending() {
-  // Nobody goes on with a campaign in a passing folder, so its findings are written now, though not made smaller.
-  while (state_.pending_size() > 0 && broken_.ok() && (!options_.ShouldStop() || !folder_->is_kept())) {
+  while (state_.pending_size() > 0 && broken_.ok()) {
+    // Nobody goes on with a campaign in a passing folder, so its findings are written now, though not made smaller.
+    if (options_.ShouldStop() && folder_->is_kept()) {
+      auto& all = *state_.mutable_pending();
+      const auto listed =
+          std::find_if(all.begin(), all.end(), [this](const auto& one) { return IsOfListedDefect(one); });
+      if (listed == all.end()) return;
+      std::rotate(all.begin(), listed, listed + 1);
+    }
     const Clock::time_point start = Clock::now();
     PendingFinding pending = state_.pending(0);
     if (!pending.folder().empty()) {
@@ -118,9 +130,7 @@ void RunningCampaign::Settle(const PendingFinding& pending) {
     KeepAsFound(state_.mutable_pending(0));
   }
   // Nobody needs another script of a defect that the user has listed.
-  const KnownCause* const listed = options_.known.FindAll(ResembledNames(AsFound(pending)));
-  if (listed != nullptr && !KnownCauses::IsExpired(*listed, Context().today))
-    return JoinCause(pending, AsFound(pending));
+  if (IsOfListedDefect(pending)) return JoinCause(pending, AsFound(pending));
   const absl::StatusOr<Finding> finding = InvestigateRun(pending, Investigation());
   broken_.Update(finding.status());
   if (!finding.ok()) return;

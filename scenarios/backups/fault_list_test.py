@@ -153,6 +153,15 @@ class Recipes(unittest.TestCase):
         (self.top / "plan").write_text(plan(fault))
         self.assertIn("in 2 of 2 repeats", self.call(1, "run", "--plan=plan", "--no-minimize", "--repeat=2", f"--writable={marks}"))
 
+    def test_a_listed_defect_is_not_new_when_the_list_is_stopped(self) -> None:
+        with subprocess.Popen([str(HOLDFAST), "run", "--recipe=sqlite-dump", "--setting=COMPRESS=none", "--known=all", "--out=out"],
+                              cwd=self.top, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as holdfast:
+            assert holdfast.stdout
+            if not any(line.startswith("found by") for line in holdfast.stdout):
+                self.skipTest("this version of SQLite lacks the defect dump-full-disk")
+            holdfast.terminate()
+            self.assertRegex(holdfast.stdout.read(), r"INCONCLUSIVE \(interrupted\).* known")
+
     def test_the_headline_names_a_shard(self) -> None:
         self.assertIn("entries of shard 90/100 of the list", self.call(0, *self.RUN, "--seed=1", "--shard=90/100"))
 
