@@ -68,6 +68,12 @@ TEST(RecipeDrillTest, ARightRecipePassesAndMeetsEverySituation) {
   EXPECT_EQ(RunModelCampaign(Flaw::kNone, kOfDumps, 300).code, "");
 }
 
+TEST(RecipeDrillTest, ARestoreMayRefuseTheFilesOfAServerThatAFullDiskHasEnded) {
+  plan::BackupProcedure recipe = kOfDumps;
+  recipe.restores_over_old = true;
+  EXPECT_EQ(RunModelCampaign(Flaw::kNone, recipe, 300).code, "");
+}
+
 TEST(RecipeDrillTest, NothingHoldsAfterAnExpiryThatNeverWorks) {
   for (const Flaw flaw : {Flaw::kNone, Flaw::kExpiryFails}) {
     ModelCampaign campaign = RunModelCampaign(flaw, kOfDumps, 10);

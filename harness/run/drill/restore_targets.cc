@@ -137,9 +137,12 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     return attempt->is_right();
   }
   if (attempt && attempt->has_failed_under_fault()) {
-    if (!procedure_.restores_over_old && Recall(one.key)) return true;
+    // A full disk may end the server itself, which then leaves a pid file that a tool is right to respect.
+    const std::optional<Strike>& strike = attempt->restored.command.strike;
+    const bool has_struck_server = strike && strike->fault == plan::Drill::SERVER_DISK_FULL && !strike->program_status;
+    one.order.over_old = procedure_.restores_over_old && !has_struck_server;
+    if (!one.order.over_old && Recall(one.key)) return true;
     one.order.step = {};
-    one.order.over_old = procedure_.restores_over_old;
     attempt = Run(one);
   }
   if (!attempt) return false;

@@ -103,6 +103,8 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
 
   absl::StatusOr<Restored> Restore(const Target& target, Server server, const plan::Step& step) override {
     const Drill::Fault fault = step.drill().restore_fault();
+    if (has_pid_file_ && server == Server::kAsItIs) return Restored{.command = {.complaint = "the server runs"}};
+    has_pid_file_ = fault == Drill::SERVER_DISK_FULL;
     if (fault != Drill::NO_FAULT) return Restored{.command = {.strike = Strike{.fault = fault}}};
     const auto base = std::find_if(stored_.rbegin(), stored_.rend(), [&](const Stored& one) {
       return target.kind == Drill::NAME ? one.name == target.text
@@ -208,6 +210,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   const plan::BackupProcedure procedure_;
   std::vector<ModelFiles> states_;
   size_t state_ = 0;
+  bool has_pid_file_ = false;
 };
 
 }  // namespace holdfast::run
