@@ -33,6 +33,7 @@ DEFECTS = {
     "pgbackrest-other-history": pgbackrest_defects.other_history,
     "pgbackrest-unreadable-segment": pgbackrest_defects.unreadable_segment,
     "pgbackrest-delta-not-synced": pgbackrest_defects.delta_not_synced,
+    "pgbackrest-half-expired": pgbackrest_defects.half_expired,
 }
 
 

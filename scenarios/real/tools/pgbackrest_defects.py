@@ -44,3 +44,19 @@ def delta_not_synced(control: bool) -> Outcome:
     run("strace", "--follow-forks", "--output=calls", "--decode-fds=path", "--trace=fsync,fdatasync,syncfs,sync", *restore, "--delta")
     calls = Path("calls").read_text()
     return "a sync", "a sync" if f"<{file}>" in calls or " syncfs(" in calls or " sync(" in calls else "no sync"
+
+
+def half_expired(control: bool) -> Outcome:
+    """An expiry is killed before it replaces backup.info. The control is killed before it removes the first manifest."""
+    tool = Backrest()
+    commit(tool.server, "one")
+    for _ in range(2):
+        tool.run("--type=full", "backup")
+    oldest = tool.labels()[0]
+    calls, file = ("/^unlink", f"{oldest}/backup.manifest") if control else ("/^rename", "backup.info.pgbackrest.tmp")
+    fault = with_fault(calls, "error=EIO:signal=KILL", f"repo/backup/main/{file}")
+    if status_of(*fault, *tool.words, "--repo1-retention-full=1", "expire") == 0:
+        raise Failed("the fault has not struck")
+    if oldest not in tool.labels():
+        return "not offered", "not offered"
+    return "one", result_or_error(lambda: tool.restore(f"--set={oldest}"))
