@@ -77,3 +77,23 @@ def half_deleted(control: bool) -> Outcome:
     run("barman", "recover", "main", backup, str(Path("restored").resolve()))
     missing = files - {path.relative_to("restored") for path in Path("restored").glob("base/*/*")}
     return "all files", f"barman recover succeeds, and {len(missing)} files of tables are missing" if missing else "all files"
+
+
+def index_torn(control: bool) -> Outcome:
+    """A deletion is killed after it has rewritten xlog.db, and before it truncates it. The control is killed before both."""
+    barman = Barman()
+    backup = barman.back_up()
+    barman.back_up()
+    (index,) = Path("home/main/wals").glob("*xlog.db")
+    # The end that stays is as long as the lines that go. If it had the longer line of a backup too, it could begin with a whole line.
+    for _ in index.read_text().splitlines():
+        commit(barman.server, "more")
+    run("barman", "archive-wal", "main")
+    if status_of(*with_fault("write" if control else "ftruncate", "error=EIO:signal=KILL", str(index)),
+                 "barman", "delete", "main", backup) == 0:
+        raise Failed("the fault has not struck")
+    failing = [command for command in ("list-backups", "check") if status_of("barman", command, "main") != 0]
+    failing += ["recover"] * (status_of("barman", "recover", "main", "latest", str(Path("restored").resolve())) != 0)
+    run("barman", "rebuild-xlogdb", "main")
+    print(f"after rebuild-xlogdb, list-backups has status {status_of('barman', 'list-backups', 'main')}")
+    return "no command fails", f"these fail: {', '.join(failing)}" if failing else "no command fails"

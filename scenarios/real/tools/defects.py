@@ -30,6 +30,7 @@ DEFECTS = {
     "barman-other-history": barman_defects.other_history,
     "barman-segment-not-synced": barman_defects.segment_not_synced,
     "barman-half-deleted": barman_defects.half_deleted,
+    "barman-index-torn": barman_defects.index_torn,
     "pgbackrest-other-history": pgbackrest_defects.other_history,
     "pgbackrest-unreadable-segment": pgbackrest_defects.unreadable_segment,
     "pgbackrest-delta-not-synced": pgbackrest_defects.delta_not_synced,
