@@ -19,8 +19,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "harness/driver/sandbox/call_listener.h"
@@ -42,9 +45,32 @@ enum Argument { kNetwork = 1, kApart, kWatched, kOptions, kProgram };
 
 int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) : WEXITSTATUS(ending); }
 
+bool HasChildWithPipe() {
+  namespace fs = std::filesystem;
+  std::ifstream children("/proc/thread-self/children");
+  for (std::string child; children >> child;) {
+    std::error_code error;
+    for (fs::directory_iterator file("/proc/" + child + "/fd", error); !error && file != fs::end(file);
+         file.increment(error)) {
+      std::error_code closed;
+      if (fs::read_symlink(*file, closed).native().starts_with("pipe:")) return true;
+    }
+  }
+  return false;
+}
+
+// A shell does not wait for a filter such as that of `exec > >(tee log)`, which may still have its last lines.
+void AwaitFilters() {
+  constexpr int kPollMs = 5;
+  constexpr int kWaitMsMax = 2'000;
+  for (int ms = 0; ms < kWaitMsMax && waitpid(-1, nullptr, WNOHANG) >= 0 && HasChildWithPipe(); ms += kPollMs)
+    poll(nullptr, 0, kPollMs);
+}
+
 // The parent of the command. In a namespace of its own it is process 1, whose end takes all others with it.
 [[noreturn]] void BeInit(char** argv, int to_watch) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (std::string_view(argv[kNetwork]) != "-" && setns(open(argv[kNetwork], O_RDONLY | O_CLOEXEC), CLONE_NEWNET) != 0) {
     GiveUp("the network of the server");
   }
@@ -74,6 +100,7 @@ int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) :
   }
   int ending = 0;
   for (pid_t ended = 0; ended != command && ended >= 0;) ended = wait(&ending);
+  AwaitFilters();
   _exit(StatusOf(ending));
 }
 
