@@ -37,12 +37,29 @@ bool IsScriptOrSettings(const fs::path& file) {
          TextOfScript(file).starts_with("#!");
 }
 
+// A path in a script may begin with a variable, which usually holds the script's own folder. The depth is limited,
+// since the words of a system's script name many of its neighbours.
+void AddNamedScripts(const std::string& text, const fs::path& folder, int depth, std::set<fs::path>* files) {
+  for (const std::string& word : PathsInCommand(text)) {
+    for (const fs::path& path : {fs::path(word), folder / word, folder / word.substr(word.find('/') + 1)}) {
+      std::error_code error;
+      const fs::path file = fs::canonical(path, error);
+      if (error || !fs::is_regular_file(file, error) || !IsScriptOrSettings(file)) continue;
+      if (files->insert(file).second && depth > 0)
+        AddNamedScripts(TextOfScript(file), file.parent_path(), depth - 1, files);
+    }
+  }
+}
+
 }  // namespace
 
 uint64_t FingerprintOfScripts(const BackupCommands& commands) {
-  const auto words = PathsInCommand(commands.save + "\n" + commands.restore);
-  std::set<fs::path> files =
-      commands.recipe ? FilesOfRecipe(commands.recipe->folder) : std::set<fs::path>(words.begin(), words.end());
+  std::set<fs::path> files;
+  if (commands.recipe) {
+    files = FilesOfRecipe(commands.recipe->folder);
+  } else {
+    AddNamedScripts(commands.save + "\n" + commands.restore, ".", /*depth=*/2, &files);
+  }
   std::error_code error;
   std::erase_if(files, [&error](const fs::path& file) { return !fs::is_regular_file(file, error); });
   std::string scripts;
