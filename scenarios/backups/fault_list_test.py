@@ -71,6 +71,20 @@ class Scripts(unittest.TestCase):
         save = f"{DUMP} >$S/part; ln $S/part $S/$(date +%s).gz; rm $S/part"
         self.verdict(0, save, '"$(ls $S/*.gz | tail -n 1)"', "--faults=none", "--no-short-cuts")
 
+    def test_a_compressor_in_a_pipe_is_killed_although_it_writes_little(self) -> None:
+        save = f"set +o pipefail; {DUMP} -9 | cat >$HOLDFAST_BACKUP/db.gz"
+        self.assertIn("gzip was killed", self.verdict(1, save, "$HOLDFAST_BACKUP/db.gz"))
+
+    def test_a_pass_does_not_count_after_a_sourced_file_has_changed(self) -> None:
+        (self.top / "save.sh").write_text('. "$(dirname "$0")/index/common.sh"')
+        (self.top / "index/common.sh").write_text(f"{DUMP} >$HOLDFAST_BACKUP/db.gz")
+        self.verdict(0, f"bash -e {self.top}/save.sh", "$HOLDFAST_BACKUP/db.gz", "--faults=none")
+        resume = [str(HOLDFAST), "run", "--resume", "--out=out"]
+        subprocess.run(resume, cwd=self.top / "working", capture_output=True, check=True)
+        (self.top / "index/common.sh").write_text("true")
+        done = subprocess.run(resume, cwd=self.top / "working", capture_output=True, text=True, check=False)
+        self.assertIn("the scripts have changed", done.stderr)
+
     def test_a_power_loss_does_not_hold_where_it_spares_files(self) -> None:
         copy = f"/tmp/{self.top.name}.gz"
         output = self.verdict(0, f"{DUMP} >$HOLDFAST_BACKUP/db.gz; {DUMP} >{copy}; sync", "$HOLDFAST_BACKUP/db.gz")
@@ -128,7 +142,7 @@ class Recipes(unittest.TestCase):
             kill -0 "$(cat pid)" && by_id=taken || by_id=free
             [ $by_id = $by_flock ] || rm "$HOLDFAST_REPOSITORY"/*.gz
             [ $by_flock = free ]; echo $$ >pid; cd "$HOLDFAST_REPOSITORY"; name=""")
-        self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "2 struck, 2 pass")
+        self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "3 struck, 3 pass")
 
     def test_a_script_finds_and_signals_only_its_own_processes(self) -> None:
         self.change("backup", "name=", """trap 'trap "" TERM; kill 0' EXIT
@@ -140,7 +154,7 @@ class Recipes(unittest.TestCase):
         self.change("backup", "name=$(date +%s);", 'name=$(date +%s); [ ! -e $name.part ] || rm *.gz; ! ls *.part >&2 || later=yes;')
         self.change("backup", "echo $name.gz", """if [ "${later-}" ]; then (sleep 3; rm *.gz) & touch late
             elif [ -e late ]; then rm late; sleep 4; fi; echo $name.gz""")
-        self.assertIn("2 struck, 2 pass", self.call(0, "enumerate", "--folders=0", "--fault=TWICE"))
+        self.assertIn("3 struck, 3 pass", self.call(0, "enumerate", "--folders=0", "--fault=TWICE"))
 
     def test_a_fault_at_the_last_operation_strikes_in_replays_that_have_fewer(self) -> None:
         # Only the first run has four renames, and only the failure of the last one is overlooked.
@@ -167,7 +181,27 @@ class Recipes(unittest.TestCase):
 
     def test_numbers_that_are_sorted_as_text_are_found(self) -> None:
         self.change("backup", *self.NUMBERED)
+        self.change("expire", "ls ", "ls -v ")
         self.assertIn("restore.latest-lacks-commits", self.call(1, *self.RUN))
+
+    def test_an_expiry_that_sorts_numbers_as_text_is_found(self) -> None:
+        self.change("backup", *self.NUMBERED)
+        self.change("restore", "ls ", "ls -v ")
+        self.assertIn("backup.not-offered", self.call(1, *self.RUN))
+
+    def test_an_expiry_is_not_tested_if_all_backups_have_one_name(self) -> None:
+        self.change("backup", "$(date +%s)", "monday")
+        self.assertRegex(self.call(0, *self.RUN), "after expiry +not tested(?s:.*)had the same name")
+
+    def test_two_backups_at_once_that_share_a_temporary_file_are_found(self) -> None:
+        # The first one overwrites all of the second one, which then is whole, but older than its start.
+        self.change("backup", "gzip -1 <$copy", "gzip -1 <$copy | dd bs=1M iflag=fullblock conv=sync status=none")
+        self.change("backup", "$name.part", "part")
+        self.assertIn("after the creation of part", self.call(1, "enumerate", "--folders=0", "--fault=TWICE"))
+
+    def test_a_name_may_pass_through_a_slow_logger(self) -> None:
+        self.change("backup", "name=", 'exec > >(while read -r line; do sleep 0.2; echo "$line"; done); name=')
+        self.assertIn("3 struck, 3 pass", self.call(0, "enumerate", "--folders=0", "--fault=TWICE"))
 
     def test_an_expiry_that_counts_a_failed_backup_is_found(self) -> None:
         self.change("expire", "ls *.gz", "ls")

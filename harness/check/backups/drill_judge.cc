@@ -193,9 +193,10 @@ DrillJudge::Comparison DrillJudge::Compare(Wanted wanted, const DatabaseState& r
   const std::optional<Moment> later = wanted.is_open ? MomentWith(restored, wanted.period + 1) : std::nullopt;
   const BackupSeen& backup = periods_.at(later ? later->period : wanted.period);
   const MomentTable moments(backup, restored);
-  const size_t best = moments.Best(backup.earliest);
+  const size_t first = std::max(backup.earliest, wanted.is_of_second ? backup.earliest_of_second : 0);
+  const size_t best = moments.Best(first);
   const size_t last = wanted.is_open ? backup.transactions.size() : backup.latest;
-  const size_t allowed = later ? later->transactions : std::clamp(best, backup.earliest, last);
+  const size_t allowed = later ? later->transactions : std::clamp(best, first, last);
   const DatabaseState expected = StateAfter(backup, allowed);
 
   Comparison comparison;
@@ -211,7 +212,7 @@ DrillJudge::Comparison DrillJudge::Compare(Wanted wanted, const DatabaseState& r
   if (const std::optional<Moment> other = MomentWith(restored, 1)) {
     const bool is_own = other->period == wanted.period;
     const bool is_old = is_own ? best < allowed : other->period < wanted.period;
-    Facts facts = {{"snapshot", backup.backup}};
+    Facts facts = {{"snapshot", backup.backup + (wanted.is_of_second ? 1 : 0)}};
     const uint32_t its_backup = periods_.at(other->period).backup;
     if (!is_own && its_backup != 0) facts.emplace_back("other", its_backup);
     comparison.violation = Violation(is_old ? "restore.too-old" : "restore.too-new", facts);

@@ -33,6 +33,7 @@ struct BackupSeen {
   std::vector<ObjectWrites> transactions = {};  // those that were acknowledged, in their order
   size_t earliest = 0;                          // So many were acknowledged when the command began,
   size_t latest = 0;                            // and so many had been sent when it ended.
+  size_t earliest_of_second = 0;                // as `earliest`, for a second backup that began meanwhile
   bool is_in_doubt = false;                     // One more was sent, and got no answer.
   bool has_unseen_change = false;               // The last one was a native command whose effect only `after` shows.
   bool has_crashed = false;                     // The server was killed meanwhile.
@@ -56,6 +57,7 @@ class DrillJudge final : public Judge {
   struct Wanted {
     uint32_t period = 0;
     bool is_open = false;
+    bool is_of_second = false;  // They begin at `earliest_of_second`, if that is later.
   };
   struct Comparison {
     std::optional<Violation> violation;

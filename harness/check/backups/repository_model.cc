@@ -20,7 +20,12 @@ void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::stri
     latest_from_ = period;
     is_latest_known_ = true;
   }
-  backups_.push_back({number, period, name, has_succeeded, /*is_promised=*/has_succeeded});
+  backups_.push_back({.number = number,
+                      .period = period,
+                      .name = name,
+                      .has_succeeded = has_succeeded,
+                      .is_promised = has_succeeded,
+                      .is_second = has_succeeded && !backups_.empty() && backups_.back().period == period});
 }
 
 // A failed backup may be complete all the same, so it counts until a list has shown otherwise. Of two that were made at

@@ -29,6 +29,7 @@ class RepositoryModel {
     bool is_promised = false;
     bool is_offered = false;    // by the last list
     bool is_abandoned = false;  // The history has forked before its end.
+    bool is_second = false;     // It began during another backup, and has succeeded under a name of its own.
   };
   struct Mark {
     uint32_t period = 0;

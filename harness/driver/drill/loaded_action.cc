@@ -25,8 +25,8 @@ constexpr std::chrono::seconds kLeftLockMax(5);
 constexpr std::chrono::minutes kTransactionMax(10);
 // A second command may wait for a lock of the first one, which then goes on.
 constexpr std::chrono::seconds kStandStillMax(8);
-// A native command that takes longer is taken to wait for a lock of the backup, which then goes on.
-constexpr std::chrono::seconds kNativeCommandMax(2);
+// A native command or a transaction that takes longer is taken to wait for a lock of the backup, which then goes on.
+constexpr std::chrono::seconds kLockedAfter(2);
 // PostgreSQL waits up to ten seconds before it starts an archiver again. No verdict depends on these limits: what is
 // not archived by then is not expected of the archive.
 constexpr std::chrono::seconds kStruckArchivingMax(15);
@@ -166,6 +166,7 @@ absl::Status LoadedAction::Run(DrillSite::Period* period) {
     absl::StatusOr<CommandRun> beside = parts_.commands->ResultOf(*parts_.beside, *beside_ending_);
     if (!beside.ok()) return beside.status();
     period->beside = *std::move(beside);
+    period->seen.earliest_of_second = earliest_of_second_;
   }
   CommandRun& command = period->command = *std::move(run);
   if (command.succeeded && !command.strike && !fault.strike()) status = AfterSuccess(&fault, is_command, period);
@@ -238,14 +239,18 @@ absl::Status LoadedAction::Meanwhile() {
   }
   if (drill_.fault() == Drill::CHANGES) {
     for (const uint32_t seed : drill_.commands()) {
-      if (!system_.nodes().IsUp(1) || !writer_.Change(seed, kNativeCommandMax, kStandStillMax)) break;
+      if (!system_.nodes().IsUp(1) || !writer_.Change(seed, kLockedAfter, kStandStillMax)) break;
       writer_.Commit(kHoldMax);
     }
     LetTimePass();
     return absl::OkStatus();
   }
-  // Scripts name their backups after the second.
-  if (drill_.fault() == Drill::TWICE) AwaitNextSecond(&system_);
+  if (drill_.fault() == Drill::TWICE) {
+    if (system_.nodes().IsUp(1)) writer_.Commit(kLockedAfter);
+    AwaitNextSecond(&system_);  // Scripts name their backups after the second.
+    // A replica may lack that transaction for as long as the first backup stands still.
+    if (system_.nodes().size() == 1) earliest_of_second_ = writer_.committed().size();
+  }
   const absl::Status begun = parts_.beside->Begin(
       drill_.fault() == Drill::TWICE ? parts_.commands->Backup(backup_ + 1) : parts_.commands->Expire(drill_.keep()),
       {.on_idle = [this] { writer_.KeepBusy(); },

@@ -5,6 +5,7 @@
 #ifndef HARNESS_DRIVER_DRILL_LOADED_ACTION_H_
 #define HARNESS_DRIVER_DRILL_LOADED_ACTION_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -79,6 +80,7 @@ class LoadedAction {
   std::optional<plan::Drill::Call> call_;
   SampleWriter writer_;
   std::optional<UserBackup::Ending> beside_ending_;
+  size_t earliest_of_second_ = 0;  // as in BackupSeen
   bool has_restarted_locked_server_ = false;
 };
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <iomanip>
@@ -25,8 +26,14 @@ constexpr uint64_t kPageBytes = 4096;
 constexpr uint64_t kHoldsPerStride = 32;
 constexpr uint32_t kNumberedConnections = 3;
 constexpr size_t kMovesMax = 1'000;
+
 // A program that passes less through pipes, such as `date`, gives a name or a message, and no data of the backup.
-constexpr uint64_t kPipedBytesMin = 64 << 10;
+uint64_t PipedBytesMin(const std::string& program) {
+  static constexpr std::array kCompressors = {"gzip", "pigz", "bzip2",  "pbzip2", "lbzip2", "xz",
+                                              "pixz", "lzma", "lzip",   "zstd",   "zstdmt", "pzstd",
+                                              "lz4",  "lzop", "brotli", "zip",    "7z",     "gpg"};
+  return std::ranges::count(kCompressors, program) > 0 ? 1 << 10 : 64 << 10;
+}
 
 // Returns whether the socket is a stream, and breaks it in both directions if that is wanted.
 bool IsStream(const CallingThread& thread, int socket, bool breaks_it) {
@@ -266,7 +273,7 @@ bool CommandWatch::Strike(const CallingThread& thread, int socket) const {
 
 void CommandWatch::SendCounts() const {
   for (const auto& [kind, count] : kinds_) {
-    if (kind.operation == "pipe" && piped_bytes_.at(kind.program) < kPipedBytesMin) continue;
+    if (kind.operation == "pipe" && piped_bytes_.at(kind.program) < PipedBytesMin(kind.program)) continue;
     Send({"kind", kind.program, kind.operation, kind.shape, std::to_string(count)});
   }
   for (const auto& [program, status] : statuses_) Send({"exited", program, std::to_string(status)});

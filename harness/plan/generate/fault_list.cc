@@ -91,6 +91,8 @@ constexpr std::array kWriterRules = {
     FaultRule{Drill::CHANGES, kRequestCall, Occurrences(kMiddle | kLast)},
     FaultRule{Drill::CHANGES, kOpenDataCall, kAllThree},
     FaultRule{Drill::TWICE, kAnyWriteCall, kEnds, /*is_once=*/true},
+    // A command stands still after the operation, and the first write of a small file is also its last.
+    FaultRule{Drill::TWICE, "create", kLast},
     FaultRule{Drill::EXPIRY, kAnyWriteCall, kEnds, /*is_once=*/true},
 };
 constexpr std::array kRestoreRules = {
@@ -217,12 +219,13 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
 
 // A script may do something else on each day of the week, and the next night would hide that. `nights` outlast its
 // retention, and are 0 without a stage.
-std::vector<Step> Rotation(size_t nights) {
+std::vector<Step> Rotation(size_t nights, bool expires) {
   std::vector<Step> steps;
   for (size_t made = 0; made < std::max(kBackupsForRotation, nights); ++made) {
     steps.push_back(CalmStep(Drill::BACKUP));
     if (nights > 0 && made < kOtherWeekdays) steps.push_back(CalmStep(Drill::RESTORE));
   }
+  if (expires) steps.emplace_back(CalmStep(Drill::EXPIRE)).mutable_drill()->set_keep(kBackupsForRotation);
   return steps;
 }
 
@@ -373,7 +376,7 @@ std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
   const uint32_t rank = counted.failed_nights > 0 ? 1 : counted.keeps_only_newest ? 2 : 3;
   // Good nights come before failed ones, which can't be judged if the script rests on some days.
   if (counted.keeps_only_newest || procedure_.is_recipe)
-    entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights)));
+    entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights, procedure_.expires)));
   if ((counted.keeps_only_newest || procedure_.keeps > 0) && counted.possible.contains(Drill::KILL)) {
     const uint32_t failed = counted.failed_nights > 0 ? counted.failed_nights : kBackupsForRotation;
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {

@@ -28,7 +28,7 @@ void DrillSteps::RunUpTo(uint32_t steps) {
 void DrillSteps::RunToEnd() {
   RunUpTo(static_cast<uint32_t>(record_->plan().steps_size()));
   if (!has_ended_) RestoreTheRest();
-  // An expiry that fails may do harm, but that it does none proves nothing.
+  // An expiry that fails or has nothing to remove may do harm, but that it does none proves nothing.
   if (!has_expired_) RowOf(Situation::kAfterExpiry, record_->tally())->clear_held();
 }
 
@@ -147,6 +147,13 @@ void DrillSteps::RepairHelperFiles(const Strike& strike) {
 void DrillSteps::NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command) {
   if (!command.succeeded) return model().OnBackup(number, done.period, "");
   if (command.lines.empty()) return record_->Report({"backup.has-no-name", {{"snapshot", number}}, done.lines});
+  const std::vector<Backup> older = model().Restorable();
+  if (procedure_.is_recipe && older.size() == 1 && older[0].period < done.period &&
+      older[0].name == command.lines.back()) {
+    record_->Remark(
+        "warning: a backup has replaced the only other one, which had the same name; if all do so, as with the name of "
+        "the day, then the choice among several backups is not tested");
+  }
   model().OnBackup(number, done.period, command.lines.back());
   if (!done.outcome.is_elsewhere) return;
   targets_.OnOnlyNewestKept();
@@ -173,8 +180,8 @@ void DrillSteps::Expire(const plan::Step& step) {
   if (!done) return;
   const CommandRun& command = done->outcome.command;
   const uint32_t keep = std::max(step.drill().keep(), 1U);
+  has_expired_ |= command.succeeded && model().Restorable().size() > keep;
   model().OnExpiry(keep);
-  has_expired_ |= command.succeeded;
   if (command.succeeded || !command.strike) {
     NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep),
               done->lines);

@@ -69,7 +69,7 @@ class DrillSteps {
   bool has_newer_timeline_ = false;     // than that image
   bool is_archived_ = false;            // The archive has all that was committed before the last period ended.
   bool has_ended_ = false;              // There is no original any more, or nothing is owed.
-  bool has_expired_ = false;            // An expiry has succeeded.
+  bool has_expired_ = false;            // An expiry has succeeded on more backups than it keeps.
 };
 
 }  // namespace holdfast::run

@@ -24,7 +24,9 @@ RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
   const Period& period = periods_.at(backup.period);
   Case one{.key = {plan::Drill::NAME, backup.number},
            .order = {.target = {plan::Drill::NAME, backup.number, backup.name},
-                     .wanted = {.period = backup.period, .is_open = keeps_only_newest_}},
+                     .wanted = {.period = backup.period,
+                                .is_open = keeps_only_newest_,
+                                .is_of_second = backup.is_second && !keeps_only_newest_}},
            .events_before = period.events_before,
            .circumstances = {},
            .backup = backup};
