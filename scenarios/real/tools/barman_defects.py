@@ -97,3 +97,17 @@ def index_torn(control: bool) -> Outcome:
     run("barman", "rebuild-xlogdb", "main")
     print(f"after rebuild-xlogdb, list-backups has status {status_of('barman', 'list-backups', 'main')}")
     return "no command fails", f"these fail: {', '.join(failing)}" if failing else "no command fails"
+
+
+def unreadable_segment(control: bool) -> Outcome:
+    """get-wal can't open a segment in the middle of the archive. The control leaves it readable."""
+    barman = Barman()
+    Path("bin/sudo").write_text('#!/bin/sh\nshift 2\nexec "$@"\n')  # Barman's restore_command begins with `sudo -u USER`.
+    Path("bin/sudo").chmod(0o755)
+    backup = barman.back_up()
+    segments = [commit(barman.server, word) for word in ("one", "two", "three")]
+    run("barman", "archive-wal", "main")
+    if not control:
+        (file,) = Path("home/main/wals").rglob(segments[1])
+        file.chmod(0)
+    return "one two three", barman.restore(backup, "--get-wal")

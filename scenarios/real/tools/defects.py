@@ -31,6 +31,7 @@ DEFECTS = {
     "barman-segment-not-synced": barman_defects.segment_not_synced,
     "barman-half-deleted": barman_defects.half_deleted,
     "barman-index-torn": barman_defects.index_torn,
+    "barman-unreadable-segment": barman_defects.unreadable_segment,
     "pgbackrest-other-history": pgbackrest_defects.other_history,
     "pgbackrest-unreadable-segment": pgbackrest_defects.unreadable_segment,
     "pgbackrest-delta-not-synced": pgbackrest_defects.delta_not_synced,
