@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from verdicts import DISK, SANDBOX, need_abilities, need_system, plan, status_of
+from verdicts import DISK, SALT, SANDBOX, need_abilities, need_system, plan, status_of
 
 HOLDFAST = Path(sys.argv.pop(1)).resolve()
 DUMP = """copy=$(mktemp); trap 'rm -f $copy' EXIT; sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"; gzip -1 <$copy"""
@@ -198,6 +198,12 @@ class Recipes(unittest.TestCase):
         self.change("backup", "gzip -1 <$copy", "gzip -1 <$copy | dd bs=1M iflag=fullblock conv=sync status=none")
         self.change("backup", "$name.part", "part")
         self.assertIn("after the creation of part", self.call(1, "enumerate", "--folders=0", "--fault=TWICE"))
+
+    def test_a_backup_that_has_expired_during_a_restore_is_not_asked_for(self) -> None:
+        expiry = 'action: RESTORE restore_fault: EXPIRY call { program: "*" operation: "open" shape: "*" nth: 1 }'
+        steps = plan(*["is_calm: true"] * 4, "action: EXPIRE keep: 3", expiry, "action: RESTORE")
+        (self.top / "plan").write_text(steps.replace(f"salt: {SALT}", "salt: 0"))  # It chooses the oldest backup.
+        self.assertRegex(self.call(0, "run", "--plan=plan", "--strict", "--no-minimize", "--repeat=0"), "expiry during a restore +held")
 
     def test_a_name_may_pass_through_a_slow_logger(self) -> None:
         self.change("backup", "name=", 'exec > >(while read -r line; do sleep 0.2; echo "$line"; done); name=')

@@ -13,7 +13,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "backups"))
-from verdicts import BACKUP, DISK, SANDBOX, need_abilities, need_system, plan, status_of  # noqa: E402
+from verdicts import BACKUP, DISK, SALT, SANDBOX, need_abilities, need_system, plan, status_of  # noqa: E402
 
 HOLDFAST = str(Path(sys.argv.pop(1)).resolve())
 SHIPPED = sorted(file.parent.name for file in HERE.glob("*/recipe.textproto"))
@@ -228,6 +228,19 @@ class Postgres(InFolder):
         self.assertIn("resembles the known defect pg_dump-plain-not-synced", self.holdfast(*run, status=1))
         self.replace(script, 'sync "$HOLDFAST_REPOSITORY"', "true")
         self.assertNotIn("resembles", self.holdfast(*run, status=1))
+
+    def test_a_recovery_may_fail_after_an_expiry_only_if_it_fetches_the_log_itself(self) -> None:
+        script = self.copy("pg_basebackup") / "restore"
+        self.replace(script.with_name("backup"), "tries < 50", "tries < 500")
+        self.replace(script, "fetch=$", 'head -c 0 "$backup/tablespaces" || true; fetch=$')
+        expiry = 'action: RESTORE restore_fault: EXPIRY call { program: "head" operation: "open" shape: "*" nth: 1 }'
+        steps = plan(BACKUP, BACKUP, expiry, FORMAT="tar", WAL_METHOD="none")
+        (self.folder / "plan").write_text(steps.replace(f"salt: {SALT}", "salt: 0"))  # It chooses the first backup.
+        run = ["run", "--recipe=mine", "--plan=plan", "--strict", "--repeat=0", "--no-minimize"]
+        self.assertRegex(self.holdfast(*run), "expiry during a restore +held: the command reported")
+        self.replace(script, "$HOLDFAST_REPOSITORY/wal/%f", "$PGDATA/wal/%f")
+        self.replace(script, "touch ", 'cp -r "$HOLDFAST_REPOSITORY/wal" "$PGDATA"; touch ')
+        self.assertIn("restore.hides-failure", self.holdfast(*run, status=1))
 
     def test_a_bare_sync_makes_the_archive_durable(self) -> None:
         script = self.copy("pg_basebackup") / "archive-wal"

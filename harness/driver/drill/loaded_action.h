@@ -23,6 +23,7 @@ struct CountedOperations {
   std::optional<OperationCounts> system_calls;
   std::vector<plan::Drill::Call> calls;                      // on the repository
   std::optional<std::vector<process::CallCount>> on_server;  // of a restore
+  bool recovers_from_repository = false;  // The server has read it after the end of a restore command.
 
   // Kinds that only earlier runs had are kept, since the next run may be like those.
   void Add(const std::vector<plan::Drill::Call>& newer);

@@ -93,7 +93,8 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
   if (kind == Drill::NO_FAULT && hooks.watch && command.succeeded) {
     parts_.counted->system_calls = system_.user_backup()->details().counts;
   }
-  status = Read(&fault, &restored);
+  if (kind == Drill::NO_FAULT) status = CollectCalls().status();
+  if (status.ok()) status = Read(&fault, &restored);
   status.Update(fault.End());
   if (parts_.beside->is_running()) expiry_ = parts_.beside->Wait();
   if (status.ok() && expiry_) {
@@ -176,7 +177,10 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
   if (absl::IsDeadlineExceeded(status)) return status;
   NoteStrike(*fault, step_.drill(), *system_.user_backup(), &command);
   if (!was_struck && fault->strike()) command.strike->program_status.reset();
-  if (!status.ok() && !was_struck && fault->strike()) command.succeeded = false;
+  // A recovery is a part of the restore, and reports the faults that it meets. An earlier expiry is among them, since
+  // no command can keep the log from expiring until the server has fetched it.
+  const bool has_lost_log = step_.drill().restore_fault() == Drill::EXPIRY && parts_.counted->recovers_from_repository;
+  if (!status.ok() && fault->strike() && (!was_struck || has_lost_log)) command.succeeded = false;
   if (!command.succeeded && (command.strike || !system_.nodes().IsUp(1))) return absl::OkStatus();
   // The look at the database must not meet the fault.
   if (absl::Status ended = fault->End(); !ended.ok()) return ended;
@@ -193,11 +197,24 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
   return absl::OkStatus();
 }
 
-absl::Status RestoreAction::KeepCounts(DrillSite::Restored* restored) const {
-  absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
+absl::StatusOr<bool> RestoreAction::CollectCalls() {
+  const absl::StatusOr<std::vector<Drill::Call>> calls = parts_.repository->TakeCalls();
   if (!calls.ok()) return calls.status();
-  parts_.counted->Add(*calls);
-  restored->calls = WithSystemCalls(*std::move(calls), *system_.user_backup());
+  const auto earlier = std::ssize(calls_);
+  for (const Drill::Call& call : *calls) {
+    const auto end = calls_.begin() + earlier;
+    const auto same = std::ranges::find(calls_.begin(), end, plan::KindText(call), plan::KindText);
+    same == end ? calls_.push_back(call) : same->set_nth(same->nth() + call.nth());
+  }
+  return !calls->empty();
+}
+
+absl::Status RestoreAction::KeepCounts(DrillSite::Restored* restored) {
+  const absl::StatusOr<bool> has_further = CollectCalls();
+  if (!has_further.ok()) return has_further.status();
+  if (step_.drill().restore_fault() == Drill::NO_FAULT) parts_.counted->recovers_from_repository = *has_further;
+  parts_.counted->Add(calls_);
+  restored->calls = WithSystemCalls(calls_, *system_.user_backup());
   return absl::OkStatus();
 }
 

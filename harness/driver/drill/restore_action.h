@@ -41,12 +41,15 @@ class RestoreAction {
   absl::Status StartServer(RepositoryFault* fault);
   // Starts the server that the command has left, if that is of use, and looks at it.
   absl::Status Read(RepositoryFault* fault, DrillSite::Restored* restored);
-  absl::Status KeepCounts(DrillSite::Restored* restored) const;
+  // Adds the further operations on the repository to `calls_`, and returns whether there were any.
+  absl::StatusOr<bool> CollectCalls();
+  absl::Status KeepCounts(DrillSite::Restored* restored);
 
   const Parts parts_;
   LiveSystem& system_;
   const plan::Step step_;
   std::optional<UserBackup::Ending> expiry_;
+  std::vector<plan::Drill::Call> calls_;  // on the repository
 };
 
 }  // namespace holdfast::driver

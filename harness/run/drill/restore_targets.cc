@@ -119,6 +119,7 @@ void RestoreTargets::NoteExpiry(const plan::Drill& drill, const CommandRun& expi
            {{"kind", plan::Drill::Action_Name(plan::Drill::EXPIRE)},
             {"fault", absl::StrCat("an expiry with a retention of ", keep)}},
            {expiry.ending}});
+  List();
 }
 
 bool RestoreTargets::Check(Case one, const Options& options) {
