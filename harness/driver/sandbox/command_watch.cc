@@ -106,7 +106,10 @@ void CommandWatch::Handle() {
   if (IsWholeSync(call.data.nr)) {
     respond(-AnswerWholeSync(call, options_.disk));
   } else if (call.data.nr != SYS_getdents64) {
-    const int error = OnCall(call);
+    const bool waits_to_kill = options_.fault == CommandFault::kKill && !has_struck_;
+    int error = OnCall(call);
+    // A killed thread that finds the answer when it wakes would still carry its call out.
+    if (waits_to_kill && has_struck_) error = EINTR;
     respond(error != 0 ? std::optional(-error) : std::nullopt);
   } else if (options_.listing == Listing::kAsStored ||
              !AnswerListing(call, options_.listing == Listing::kDescending, respond)) {

@@ -71,6 +71,13 @@ TEST_F(UserCommandTest, RequestsAreCountedForEachConnectionAndOneIsCut) {
   EXPECT_TRUE(Run(kClient, {.fault = CommandFault::kCut, .ordinal = 5, .kind = {"python3", "request", "*"}})->strike());
 }
 
+TEST_F(UserCommandTest, TheCallAtWhichAProgramIsKilledNeverTakesEffect) {
+  for (int round = 0; round < 20; ++round) {
+    Run("head -c 100 /dev/zero | wc -c", {.fault = CommandFault::kKill, .ordinal = 1, .kind = {"head", "pipe", "*"}});
+    ASSERT_EQ(Read("output"), "0\n");
+  }
+}
+
 TEST_F(UserCommandTest, AProgramInTheMiddleOfAPipeCanBeKilled) {
   const std::string script = "head -c 1000000 /dev/zero | tr a b | wc -c >/dev/null; echo ${PIPESTATUS[1]} $(date)";
   const std::vector<std::string> kinds = KindsOf(*Run(script, {}));
