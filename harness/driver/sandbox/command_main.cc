@@ -45,26 +45,47 @@ enum Argument { kNetwork = 1, kApart, kWatched, kOptions, kProgram };
 
 int StatusOf(int ending) { return WIFSIGNALED(ending) ? 128 + WTERMSIG(ending) : WEXITSTATUS(ending); }
 
-bool HasChildWithPipe() {
+// A filter reads from a pipe. A new one may not have made that its standard input yet, and one that is about to end may
+// have closed it.
+bool IsFilter(pid_t process) {
   namespace fs = std::filesystem;
-  std::ifstream children("/proc/thread-self/children");
-  for (std::string child; children >> child;) {
-    std::error_code error;
-    for (fs::directory_iterator file("/proc/" + child + "/fd", error); !error && file != fs::end(file);
-         file.increment(error)) {
-      std::error_code closed;
-      if (fs::read_symlink(*file, closed).native().starts_with("pipe:")) return true;
-    }
+  const auto reads_pipe = [](const fs::path& file) {
+    std::error_code closed;
+    return fs::is_fifo(file, closed) &&
+           (fs::symlink_status(file, closed).permissions() & fs::perms::owner_read) != fs::perms::none;
+  };
+  const fs::path files = "/proc/" + std::to_string(process) + "/fd";
+  std::error_code error;
+  for (fs::directory_iterator file(files, error); !error && file != fs::end(file); file.increment(error)) {
+    if (reads_pipe(*file)) return true;
   }
-  return false;
+  return reads_pipe(files / "0") || fs::status(files / "0", error).type() == fs::file_type::not_found;
 }
 
-// A shell does not wait for a filter such as that of `exec > >(tee log)`, which may still have its last lines.
+// A shell does not wait for a filter such as that of `exec > >(tee log)`, which may still have its last lines. Other
+// work in the background must neither finish meanwhile, nor keep the filter's pipe open.
 void AwaitFilters() {
   constexpr int kPollMs = 5;
   constexpr int kWaitMsMax = 2'000;
-  for (int ms = 0; ms < kWaitMsMax && waitpid(-1, nullptr, WNOHANG) >= 0 && HasChildWithPipe(); ms += kPollMs)
+  for (int ms = 0; ms < kWaitMsMax; ms += kPollMs) {
+    bool has_filter = false;
+    std::vector<pid_t> others;
+    std::ifstream children("/proc/thread-self/children");
+    for (pid_t child = 0; children >> child;) {
+      if (IsFilter(child)) {
+        has_filter = true;
+      } else {
+        others.push_back(child);
+      }
+    }
+    if (!has_filter) return;
+    for (const pid_t child : others) {
+      if (waitpid(child, nullptr, WNOHANG) == 0) kill(child, SIGKILL);
+    }
     poll(nullptr, 0, kPollMs);
+    while (waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+  }
 }
 
 // The parent of the command. In a namespace of its own it is process 1, whose end takes all others with it.

@@ -29,9 +29,9 @@ constexpr size_t kMovesMax = 1'000;
 
 // A program that passes less through pipes, such as `date`, gives a name or a message, and no data of the backup.
 uint64_t PipedBytesMin(const std::string& program) {
-  static constexpr std::array kCompressors = {"gzip", "pigz", "bzip2",  "pbzip2", "lbzip2", "xz",
-                                              "pixz", "lzma", "lzip",   "zstd",   "zstdmt", "pzstd",
-                                              "lz4",  "lzop", "brotli", "zip",    "7z",     "gpg"};
+  static constexpr std::array kCompressors = {"gzip",   "pigz", "bzip2", "pbzip2", "lbzip2",  "xz",  "pixz",
+                                              "lzma",   "lzip", "zstd",  "zstdmt", "pzstd",   "lz4", "lzop",
+                                              "brotli", "zip",  "7z",    "gpg",    "openssl", "age"};
   return std::ranges::count(kCompressors, program) > 0 ? 1 << 10 : 64 << 10;
 }
 

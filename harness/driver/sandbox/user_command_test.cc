@@ -78,6 +78,11 @@ TEST_F(UserCommandTest, TheCallAtWhichAProgramIsKilledNeverTakesEffect) {
   }
 }
 
+TEST_F(UserCommandTest, AFilterMayEndButOtherWorkInTheBackgroundMayNot) {
+  Run("exec > >(sort | cat); (sleep 1.9; echo late) & sleep 30 & echo name", {});
+  EXPECT_EQ(Read("output"), "name\n");
+}
+
 TEST_F(UserCommandTest, AProgramInTheMiddleOfAPipeCanBeKilled) {
   const std::string script = "head -c 1000000 /dev/zero | tr a b | wc -c >/dev/null; echo ${PIPESTATUS[1]} $(date)";
   const std::vector<std::string> kinds = KindsOf(*Run(script, {}));
