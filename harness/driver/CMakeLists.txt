@@ -92,8 +92,8 @@ add_subdirectory(systems/nats)
 add_subdirectory(systems/rocksdb)
 add_subdirectory(systems/sqlite)
 
-holdfast_test(holdfast_drill_site_test SRCS drill/folder_copy_test.cc drill/written_folders_test.cc sandbox/user_command_test.cc
-  stage/stage_test.cc
+holdfast_test(holdfast_drill_site_test SRCS drill/folder_copy_test.cc drill/script_fingerprint_test.cc
+  drill/written_folders_test.cc sandbox/user_command_test.cc stage/stage_test.cc
   DEPS holdfast_driver_drill)
 # The program holdfast-command is looked for beside the one that starts it.
 set_target_properties(holdfast_drill_site_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/harness/cli)

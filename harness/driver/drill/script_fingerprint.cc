@@ -8,7 +8,9 @@
 #include <set>
 #include <string>
 #include <system_error>
+#include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "harness/driver/sandbox/script_files.h"
 #include "sut/base/prng.h"
 
@@ -31,23 +33,44 @@ std::set<fs::path> FilesOfRecipe(const fs::path& folder) {
 }
 
 bool IsScriptOrSettings(const fs::path& file) {
-  constexpr std::array kEndings = {".sh",  ".bash", ".py",  ".textproto", ".conf",
-                                   ".cnf", ".env",  ".ini", ".yml",       ".yaml"};
-  return access(file.c_str(), X_OK) == 0 || std::ranges::count(kEndings, file.extension().string()) > 0 ||
+  constexpr std::array kEndings = {".sh",  ".bash", ".py",  ".inc",  ".textproto", ".conf", ".cnf",
+                                   ".cfg", ".env",  ".ini", ".toml", ".yml",       ".yaml"};
+  const auto ends_it = [&file](const char* ending) { return file.native().ends_with(ending); };
+  return access(file.c_str(), X_OK) == 0 || std::ranges::any_of(kEndings, ends_it) ||
          TextOfScript(file).starts_with("#!");
 }
 
-// A path in a script may begin with a variable, which usually holds the script's own folder. The depth is limited,
-// since the words of a system's script name many of its neighbours.
-void AddNamedScripts(const std::string& text, const fs::path& folder, int depth, std::set<fs::path>* files) {
-  for (const std::string& word : PathsInCommand(text)) {
-    for (const fs::path& path : {fs::path(word), folder / word, folder / word.substr(word.find('/') + 1)}) {
-      std::error_code error;
-      const fs::path file = fs::canonical(path, error);
-      if (error || !fs::is_regular_file(file, error) || !IsScriptOrSettings(file)) continue;
-      if (files->insert(file).second && depth > 0)
-        AddNamedScripts(TextOfScript(file), file.parent_path(), depth - 1, files);
+// Returns the paths that the words of a script in this folder may stand for. A variable at the start of a path usually
+// holds that folder, or one that the script has named before.
+std::set<fs::path> NamedPaths(const std::string& text, const fs::path& folder) {
+  std::set<fs::path> paths;
+  std::set<fs::path> folders;
+  for (const std::string& word : PathsInCommand(absl::StrReplaceAll(text, {{":-", " "}, {"}", " $"}}))) {
+    const std::string rest = word.substr(word.find('/') + 1);
+    std::vector<fs::path> meant = {word, folder / word, folder / rest};
+    if (word.starts_with('$') && fs::path(rest).has_extension()) {
+      for (const fs::path& named : folders) meant.push_back(named / rest);
     }
+    for (const fs::path& path : meant) {
+      std::error_code error;
+      (fs::is_directory(path, error) ? folders : paths).insert(path);
+      if (path.stem() != "*" || path.parent_path().filename() != fs::path(word).parent_path().filename()) continue;
+      for (const fs::path& file : fs::directory_iterator(path.parent_path(), error)) {
+        if (file.extension() == path.extension()) paths.insert(file);
+      }
+    }
+  }
+  return paths;
+}
+
+// The depth is limited, since the words of a system's script name many of its neighbours.
+void AddNamedScripts(const std::string& text, const fs::path& folder, int depth, std::set<fs::path>* files) {
+  for (const fs::path& path : NamedPaths(text, folder)) {
+    std::error_code error;
+    const fs::path file = fs::canonical(path, error);
+    if (error || !fs::is_regular_file(file, error) || !IsScriptOrSettings(file)) continue;
+    if (files->insert(file).second && depth > 0)
+      AddNamedScripts(TextOfScript(file), file.parent_path(), depth - 1, files);
   }
 }
 
@@ -67,6 +90,9 @@ uint64_t FingerprintOfScripts(const BackupCommands& commands) {
     if (commands.recipe && IsScriptOrSettings(file)) scripts += TextOfScript(file);
   }
   const auto named = PathsInCommand(scripts);
+  for (const std::string& word : named) {
+    if (word.starts_with('/')) AddNamedScripts(word, "/", /*depth=*/1, &files);
+  }
   uint64_t hash = 1;
   for (const fs::path& file : files) {
     const auto names_it = [&file](const fs::path& word) { return word.filename() == file.filename(); };

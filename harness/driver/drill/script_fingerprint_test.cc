@@ -1,0 +1,44 @@
+// Property: the fingerprint changes with each file that a script sources, and not with the script's other neighbours.
+
+#include "harness/driver/drill/script_fingerprint.h"
+
+#include "harness/driver/drill/testing/in_folder.h"
+
+namespace holdfast::driver {
+namespace {
+
+class ScriptFingerprintTest : public InFolder {
+ protected:
+  bool Sees(const std::string& script, const std::string& file) {
+    commands_.save = At("bin/save.sh");
+    Write("bin/save.sh", script);
+    Write(file, "true");
+    const uint64_t before = FingerprintOfScripts(commands_);
+    Write(file, "false");
+    return FingerprintOfScripts(commands_) != before;
+  }
+
+  BackupCommands commands_;
+};
+
+TEST_F(ScriptFingerprintTest, TheUsualWaysToSourceAFileAreFollowed) {
+  EXPECT_TRUE(Sees(". ./.env", "bin/.env"));
+  EXPECT_TRUE(Sees("source backup.cfg", "bin/backup.cfg"));
+  EXPECT_TRUE(Sees(". ${0%/*}/common.sh", "bin/common.sh"));
+  EXPECT_TRUE(Sees("LIB=$(dirname $0)/../lib; . ${LIB}/dump.sh", "lib/dump.sh"));
+  EXPECT_TRUE(Sees(". ${CONF:-./backup.conf}", "bin/backup.conf"));
+  EXPECT_TRUE(Sees("for f in $HERE/conf.d/*.sh; do . $f; done", "bin/conf.d/one.sh"));
+}
+
+TEST_F(ScriptFingerprintTest, OtherScriptsAndLogsDoNotCount) {
+  EXPECT_FALSE(Sees("for f in conf.d/*.sh; do case $f in *) . $f; esac; done", "bin/other.sh"));
+  EXPECT_FALSE(Sees("date | tee backup.log", "bin/backup.log"));
+}
+
+TEST_F(ScriptFingerprintTest, ARecipeMaySourceAFileOutsideItsFolder) {
+  commands_.recipe.emplace().folder = At("bin");
+  EXPECT_TRUE(Sees(". " + At("lib/dump.sh").string(), "lib/dump.sh"));
+}
+
+}  // namespace
+}  // namespace holdfast::driver
