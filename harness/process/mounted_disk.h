@@ -63,6 +63,8 @@ class MountedDisk {
   absl::StatusOr<uint64_t> Arm(const faults::DiskFault& fault) const { return Ask("arm", 0, ToText(fault)); }
   absl::Status Disarm(uint64_t id) const { return Ask("disarm", id).status(); }
   absl::Status SetLogLatency(uint64_t latency_us) const { return Ask("log-latency", latency_us).status(); }
+  // Listings of the top directory leave out this name, which can still be used.
+  absl::Status Unlist(const std::string& name) const { return Ask("unlist", 0, name).status(); }
   // Returns the number of flipped bits.
   absl::StatusOr<uint64_t> Rot(const faults::DiskRot& rot, uint64_t salt) const {
     return Ask("rot", salt, ToText(rot));

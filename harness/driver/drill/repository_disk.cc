@@ -27,9 +27,9 @@ namespace {
 
 bool MakeFolderForAll(const std::string& path) { return mkdir(path.c_str(), 0) == 0 && chmod(path.c_str(), 0777) == 0; }
 
-std::string FolderOfPlace(const std::string& directory, size_t place) {
-  return absl::StrCat(directory, "/place-", place);
-}
+std::string NameOfPlace(size_t place) { return absl::StrCat("place-", place); }
+
+std::string FolderOfPlace(const std::string& directory, size_t place) { return directory + "/" + NameOfPlace(place); }
 
 std::string WorkingDirectory() {
   std::error_code error;
@@ -47,9 +47,7 @@ absl::StatusOr<std::unique_ptr<RepositoryDisk>> RepositoryDisk::Open(LiveSystem*
   std::unique_ptr<RepositoryDisk> self(new RepositoryDisk(
       system->guard().directory() + "/repository", model.value_or(process::disk::Model::kExt4), std::move(places)));
   const std::string& directory = self->directory_;
-  bool is_made = MakeFolderForAll(directory);
-  for (size_t i = 0; i < self->places_.size(); ++i) is_made = is_made && MakeFolderForAll(FolderOfPlace(directory, i));
-  if (!is_made) return process::ErrnoStatus(directory);
+  if (!MakeFolderForAll(directory)) return process::ErrnoStatus(directory);
   if (!model) {
     self->why_plain_ = "the repository lies on a plain disk";
     return self;
@@ -63,6 +61,9 @@ absl::StatusOr<std::unique_ptr<RepositoryDisk>> RepositoryDisk::Open(LiveSystem*
                                                       .counts_calls = true});
   if (!disk.ok()) {
     self->why_plain_ = absl::StrCat("the repository lies on a plain disk: ", disk.status().message());
+    std::error_code error;
+    for (size_t i = 0; i < self->copies_.size(); ++i) std::filesystem::remove_all(FolderOfPlace(directory, i), error);
+    self->copies_.clear();
     return self;
   }
   self->disk_ = *std::move(disk);
@@ -91,7 +92,7 @@ std::vector<std::string> RepositoryDisk::Folders() const {
 
 std::string RepositoryDisk::UsersPath(const std::string& path) const {
   for (size_t i = 0; i < places_.size(); ++i) {
-    const std::string folder = absl::StrCat("place-", i);
+    const std::string folder = NameOfPlace(i);
     if (path == folder || path.starts_with(folder + "/")) return places_[i] + path.substr(folder.size());
   }
   return path;
@@ -107,9 +108,10 @@ absl::Status RepositoryDisk::CopyPlaces(const std::string& store) {
     });
     if (!copy.ok()) return copy.status();
     const std::string folder = FolderOfPlace(directory_, i);
+    if (!MakeFolderForAll(folder)) return process::ErrnoStatus(folder);
     if (absl::Status put = copy->PutBack(folder, folder); !put.ok()) return put;
     for (const std::string& path : copy->IntactFiles(folder))
-      unwritten_.insert(process::disk::ShapeOf(absl::StrCat("place-", i, "/", path)));
+      unwritten_.insert(process::disk::ShapeOf(absl::StrCat(NameOfPlace(i), "/", path)));
     copies_.push_back(*copy);
   }
   return absl::OkStatus();
@@ -121,6 +123,7 @@ void RepositoryDisk::HidePlaces() const {
 
 absl::Status RepositoryDisk::ShowPlaces() const {
   for (size_t i = 0; i < places_.size(); ++i) {
+    if (absl::Status unlisted = disk_->Unlist(NameOfPlace(i)); !unlisted.ok()) return unlisted;
     if (mount(FolderOfPlace(directory_, i).c_str(), places_[i].c_str(), nullptr, MS_BIND, nullptr) != 0) {
       return process::ErrnoStatus(places_[i]);
     }
@@ -175,16 +178,15 @@ absl::StatusOr<std::vector<plan::Drill::Call>> RepositoryDisk::TakeCalls() const
 absl::Status RepositoryDisk::Pack(const std::string& archive) const {
   constexpr int64_t kPackMsMax = 60'000;
   std::string left_out;  // The user's own files may hold secrets.
+  std::vector<std::string> arguments = {"-c",         "-I", "gzip -1",    "-f", archive,    "--no-wildcards",
+                                        "--anchored", "-X", "/dev/stdin", "-C", directory_, "."};
   for (size_t i = 0; i < copies_.size(); ++i) {
+    arguments.push_back(FolderOfPlace(".", i));
     for (const std::string& path : copies_[i].IntactFiles(FolderOfPlace(real_path(), i))) {
       if (!absl::StrContains(path, '\n')) absl::StrAppend(&left_out, FolderOfPlace(".", i), "/", path, "\n");
     }
   }
-  return RunProgramWell({.binary = "tar",
-                         .arguments = {"-c", "-I", "gzip -1", "-f", archive, "--no-wildcards", "--anchored", "-X",
-                                       "/dev/stdin", "-C", directory_, "."},
-                         .log_file = ""},
-                        left_out, kPackMsMax);
+  return RunProgramWell({.binary = "tar", .arguments = arguments, .log_file = ""}, left_out, kPackMsMax);
 }
 
 absl::Status RepositoryDisk::LosePower(uint64_t salt) const {

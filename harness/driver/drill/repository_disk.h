@@ -29,7 +29,7 @@ namespace holdfast::driver {
 class RepositoryDisk {
  public:
   // Each of the `places`, folders of the sandbox, shows a folder of the disk that begins with a copy of its files.
-  // Without a model the folder is a plain one. REQUIRES: no server has run yet.
+  // No listing of directory() shows those. Without a model the folder is a plain one. REQUIRES: no server has run yet.
   static absl::StatusOr<std::unique_ptr<RepositoryDisk>> Open(LiveSystem* system,
                                                               std::optional<process::disk::Model> model,
                                                               std::vector<std::string> places);

@@ -9,6 +9,7 @@
 //   lose-power N      no process uses the directory any more; N chooses what is lost
 //   class N PATTERN   these paths are of the PathClass N
 //   spare N           no fault strikes this process
+//   unlist 0 NAME     listings of the directory leave out this name
 //   arm 0 FAULT       answers with the id of the fault
 //   disarm N          the fault with this id ends
 //   log-latency N     a sync of the log takes so many microseconds
@@ -115,6 +116,7 @@ Outcome CarryOut(const std::string& line, Mirror* mirror, std::ostream& details)
       {"fail-syncs", [&] { mirror->FailHeldSyncs(); }},
       {"class", [&] { mirror->armed().AddPattern(static_cast<faults::PathClass>(number), text); }},
       {"spare", [&] { mirror->armed().Spare(static_cast<pid_t>(number)); }},
+      {"unlist", [&] { mirror->Unlist(text); }},
       {"disarm", [&] { Disarm(number, mirror); }},
       {"log-latency", [&] { mirror->armed().SetLogLatency(number); }},
       {"count", [&] { mirror->gate().StartCounting(); }},

@@ -213,6 +213,11 @@ bool Mirror::NotePaths() {
   return Mount();
 }
 
+void Mirror::Unlist(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  unlisted_.insert(name);
+}
+
 PathsSeen Mirror::TakePaths() {
   const std::lock_guard lock(mutex_);
   return std::exchange(paths_, std::nullopt).value_or(PathsSeen());

@@ -56,6 +56,8 @@ class Mirror {
   bool NotePaths();
   // Returns what was noted, and ends the noting.
   PathsSeen TakePaths();
+  // Listings of the top directory leave out this name, which can still be used.
+  void Unlist(const std::string& name);
 
   ArmedFaults& armed() { return armed_; }
   CallGate& gate() { return gate_; }
@@ -117,6 +119,7 @@ class Mirror {
   std::unordered_map<uint64_t, std::shared_ptr<void>> handles_;
   Journal journal_;
   std::optional<PathsSeen> paths_;
+  std::set<std::string> unlisted_;
   std::set<InodePtr> failed_late_;  // A close has failed, and no sync has reported that yet.
   Syncs syncs_ = Syncs::kPass;
   bool has_held_sync_ = false;

@@ -313,12 +313,18 @@ class Requests {
     fuse_reply_open(request, info);
   }
 
-  static void ReadDir(fuse_req_t request, fuse_ino_t, size_t size, off_t offset, fuse_file_info* info) {
+  static bool IsUnlisted(fuse_req_t request, const char* name) {
+    const std::lock_guard lock(Self(request).mutex_);
+    return Self(request).unlisted_.contains(name);
+  }
+
+  static void ReadDir(fuse_req_t request, fuse_ino_t node, size_t size, off_t offset, fuse_file_info* info) {
     DIR* const entries = HandleOf<OpenDirectory>(info)->entries;
     offset == 0 ? rewinddir(entries) : seekdir(entries, offset);
     std::vector<char> buffer(size);
     size_t used = 0;
     while (const dirent* entry = readdir(entries)) {
+      if (node == FUSE_ROOT_ID && IsUnlisted(request, entry->d_name)) continue;
       struct stat found {};
       found.st_ino = entry->d_ino;
       found.st_mode = DTTOIF(entry->d_type);
