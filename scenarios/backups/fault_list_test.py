@@ -209,6 +209,17 @@ class Recipes(unittest.TestCase):
         self.change("backup", "name=", 'exec > >(while read -r line; do sleep 0.2; echo "$line"; done); name=')
         self.assertIn("3 struck, 3 pass", self.call(0, "enumerate", "--folders=0", "--fault=TWICE"))
 
+    def test_the_repository_does_not_show_another_folder_that_is_written(self) -> None:
+        (self.top / "copies").mkdir()
+        self.change("backup", "echo $name.gz", f"cp $name.gz {self.top}/copies/last; echo $name.gz")
+        self.change("restore", "name=", '[ -z "$(find . -mindepth 1 -type d)" ]; name=')
+        (self.top / "plan").write_text(plan("is_calm: true"))
+        self.assertIn("a copy of that folder lay on", self.call(0, "run", "--plan=plan", "--no-minimize", "--repeat=0"))
+
+    def test_an_expiry_strikes_each_program_of_a_restore(self) -> None:
+        self.change("restore", LOAD, f"tail -c 1 $name >/dev/null; [ -e $name ] || name=$(ls *.gz | tail -n 1); {LOAD}")
+        self.assertIn("EXPIRY at tail open", self.call(1, "enumerate", "--folders=0", "--fault=EXPIRY"))
+
     def test_an_expiry_that_counts_a_failed_backup_is_found(self) -> None:
         self.change("expire", "ls *.gz", "ls")
         self.assertIn("50 %; EXPIRE", self.call(1, "enumerate", "--folders=0", "--fault=FULL_DISK"))

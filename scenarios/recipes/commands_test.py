@@ -238,6 +238,10 @@ class Postgres(InFolder):
         (self.folder / "plan").write_text(steps.replace(f"salt: {SALT}", "salt: 0"))  # It chooses the first backup.
         run = ["run", "--recipe=mine", "--plan=plan", "--strict", "--repeat=0", "--no-minimize"]
         self.assertRegex(self.holdfast(*run), "expiry during a restore +held: the command reported")
+        right = script.read_text()
+        script.write_text(right + '[ -e "$backup" ] || rm "$PGDATA/PG_VERSION"\n')
+        self.assertIn("restore.hides-failure", self.holdfast(*run, status=1))
+        script.write_text(right)
         self.replace(script, "$HOLDFAST_REPOSITORY/wal/%f", "$PGDATA/wal/%f")
         self.replace(script, "touch ", 'cp -r "$HOLDFAST_REPOSITORY/wal" "$PGDATA"; touch ')
         self.assertIn("restore.hides-failure", self.holdfast(*run, status=1))

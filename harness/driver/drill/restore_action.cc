@@ -39,19 +39,19 @@ Drill::Call CallOnServer(faults::DiskOperation operation, const CountedOperation
   return call;
 }
 
-// Returns the last errors that the log has after this byte.
-std::string ErrorsInLog(const std::string& path, uintmax_t first_byte) {
-  constexpr size_t kErrorsKept = 5;
-  constexpr size_t kErrorBytesMax = 400;
+// Returns the last lines with this word that the log has after this byte.
+std::string LinesInLog(const std::string& path, uintmax_t first_byte, const char* word) {
+  constexpr size_t kLinesKept = 5;
+  constexpr size_t kLineBytesMax = 400;
   std::ifstream log(path);
   log.seekg(static_cast<std::streamoff>(first_byte));
-  std::deque<std::string> errors;
+  std::deque<std::string> lines;
   for (std::string line; std::getline(log, line);) {
-    if (!absl::StrContains(absl::AsciiStrToLower(line), "error")) continue;
-    if (errors.size() == kErrorsKept) errors.pop_front();
-    errors.push_back(history::ReadableText(line, kErrorBytesMax));
+    if (!absl::StrContains(absl::AsciiStrToLower(line), word)) continue;
+    if (lines.size() == kLinesKept) lines.pop_front();
+    lines.push_back(history::ReadableText(line, kLineBytesMax));
   }
-  return absl::StrJoin(errors, "\n");
+  return absl::StrJoin(lines, "\n");
 }
 
 }  // namespace
@@ -80,12 +80,12 @@ absl::StatusOr<DrillSite::Restored> RestoreAction::Run(const DrillSite::Target& 
   }
   std::error_code no_log;
   const std::string log = system_.nodes().log_file(1);
-  const uintmax_t logged = std::filesystem::file_size(log, no_log);
+  if (const uintmax_t bytes = std::filesystem::file_size(log, no_log); !no_log) logged_before_ = bytes;
   absl::StatusOr<CommandRun> run = parts_.commands->Run(parts_.commands->Restore(target), hooks);
   if (status.Update(run.status()); !status.ok()) return status;
   DrillSite::Restored restored{.command = *std::move(run)};
   CommandRun& command = restored.command;
-  if (!command.succeeded) restored.server_errors = ErrorsInLog(log, no_log ? 0 : logged);
+  if (!command.succeeded) restored.server_errors = LinesInLog(log, logged_before_, "error");
   for (const Description::Hazard& hazard : system_.description().hazards()) {
     if (!absl::StrContains(command.ending, hazard.complaint())) continue;
     absl::StrAppend(&command.ending, "; your data meets a known defect: ", hazard.warning());
@@ -178,8 +178,11 @@ absl::Status RestoreAction::Read(RepositoryFault* fault, DrillSite::Restored* re
   NoteStrike(*fault, step_.drill(), *system_.user_backup(), &command);
   if (!was_struck && fault->strike()) command.strike->program_status.reset();
   // A recovery is a part of the restore, and reports the faults that it meets. An earlier expiry is among them, since
-  // no command can keep the log from expiring until the server has fetched it.
-  const bool has_lost_log = step_.drill().restore_fault() == Drill::EXPIRY && parts_.counted->recovers_from_repository;
+  // no command can keep the log from expiring until the server has fetched it. That does not excuse a server that never
+  // gets as far as its recovery.
+  const bool has_lost_log = step_.drill().restore_fault() == Drill::EXPIRY &&
+                            parts_.counted->recovers_from_repository &&
+                            !LinesInLog(system_.nodes().log_file(1), logged_before_, "recovery").empty();
   if (!status.ok() && fault->strike() && (!was_struck || has_lost_log)) command.succeeded = false;
   if (!command.succeeded && (command.strike || !system_.nodes().IsUp(1))) return absl::OkStatus();
   // The look at the database must not meet the fault.

@@ -49,6 +49,7 @@ class RestoreAction {
   LiveSystem& system_;
   const plan::Step step_;
   std::optional<UserBackup::Ending> expiry_;
+  uintmax_t logged_before_ = 0;           // bytes in the server's log
   std::vector<plan::Drill::Call> calls_;  // on the repository
 };
 

@@ -197,6 +197,17 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   return kinds;
 }
 
+// A backup may expire between any two programs that read it, so each of them stands still once.
+std::vector<Drill::Call> MainKinds(const FaultRule& rule, const Drill& drill, const std::vector<Drill::Call>& kinds,
+                                   const std::vector<Drill::Call>& calls) {
+  const Drill::Call main = MainKindOf(kinds, calls);
+  std::vector<Drill::Call> chosen = {main};
+  if (rule.fault != Drill::EXPIRY || drill.action() != Drill::RESTORE || drill.target() != Drill::NAME) return chosen;
+  std::ranges::copy_if(KindsOf(rule.operation, calls, 1), std::back_inserter(chosen),
+                       [&main](const Drill::Call& kind) { return PlaceText(kind) != PlaceText(main); });
+  return chosen;
+}
+
 Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint32_t permille) {
   Drill* const drill = step.mutable_drill();
   const bool restores = drill->action() == Drill::RESTORE;
@@ -343,7 +354,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, wants_each_file, places);
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked ||
                           (is_first_set ? !is_counted_before : places->size() > known_places);
-      if (kinds.empty() && needs_each_fault && is_due) kinds = {MainKindOf(all, calls)};
+      if (kinds.empty() && needs_each_fault && is_due) kinds = MainKinds(rule, drill, all, calls);
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
