@@ -77,6 +77,13 @@ def archive_table_returns(control: bool) -> Outcome:
     return compare(server, lambda: restore("full", options=[plugin]), "SHOW TABLES")
 
 
+def engine_change_loses_table(control: bool) -> Outcome:
+    """A MyISAM table changes to InnoDB and back during a backup. In the control it stays with InnoDB."""
+    server = with_tables("--default-storage-engine=MyISAM")
+    server.back_up("full", during=["ALTER TABLE t ENGINE=InnoDB", *["ALTER TABLE t ENGINE=MyISAM"] * (not control)], stage="FLUSH")
+    return compare(server, lambda: restore("full"))
+
+
 def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
@@ -88,13 +95,13 @@ def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], 
     return show
 
 
-def after_backup(statements: list[str], instead: list[str], *options: str) -> Callable[[bool], Outcome]:
+def after_backup(statements: list[str], instead: list[str], *options: str, question: str = "") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statements, or in the control the others, come after a backup, and the binlog has to bring them back."""
         server = with_tables("--log-bin=binlog", *options)
         server.back_up("full")
         server.sql(*instead if control else statements)
-        return compare(server, lambda: server.replay("full"))
+        return compare(server, lambda: server.replay("full"), *filter(None, [question]))
     return show
 
 
@@ -152,6 +159,8 @@ TAKE_OVER = "DROP TABLE t; RENAME TABLE u TO t"
 VERSIONING = ["ALTER TABLE t ADD SYSTEM VERSIONING", "SET system_versioning_alter_history = KEEP"]
 UNVERSIONED = [*VERSIONING, "ALTER TABLE t ADD n int WITHOUT SYSTEM VERSIONING"]
 VIEWS = ["CREATE VIEW v AS SELECT id FROM t", "CREATE VIEW w AS SELECT id FROM v WITH CHECK OPTION"]
+COMMENTED = r"CREATE PROCEDURE p() COMMENT 'a\\b' DO 0"
+FULL_HISTORY = ["ALTER TABLE t ADD SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LIMIT 9 AUTO", "DELETE FROM t"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
@@ -178,6 +187,11 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "reused-name-stops-prepare": during_increment("CREATE TABLE u (id int); UPDATE t SET name = 'x'", earlier=TAKE_OVER),
     "rename-stops-prepare": rename_stops_prepare,
     "alter-hides-foreign-key": alter_hides_foreign_key,
+    "engine-change-loses-table": engine_change_loses_table,
+    "replay-doubles-backslash": after_backup(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
+                                             question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
+    "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
+                                           question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
 }
 
 

@@ -111,13 +111,13 @@ class Server:
     def checkpoint(self) -> None:
         self.sql("SET GLOBAL innodb_log_checkpoint_now = ON")
 
-    def back_up(self, name: str, basis: str = "", during: Sequence[str] = ()) -> None:
-        """The statements of `during` are sent after the backup has copied InnoDB's files, and before it blocks DDL."""
+    def back_up(self, name: str, basis: str = "", during: Sequence[str] = (), stage: str = "BLOCK_DDL") -> None:
+        """The statements of `during` are sent after the backup has copied InnoDB's files, and before it enters that stage."""
         self.checkpoint()
         with socket.socket(socket.AF_UNIX) as listener:
             listener.bind(f"{name}.sock")
             listener.listen()
-            threading.Thread(target=self._relay, args=(listener, during), daemon=True).start()
+            threading.Thread(target=self._relay, args=(listener, during, stage), daemon=True).start()
             run("mariadb-backup", *self.login, f"--socket={os.path.abspath(name)}.sock", "--backup", f"--target-dir={name}",
                 *[f"--incremental-basedir={basis}"] * bool(basis))
 
@@ -137,12 +137,12 @@ class Server:
         new.sql("source binlog.sql")
         return new
 
-    def _relay(self, listener: socket.socket, during: Sequence[str]) -> None:
+    def _relay(self, listener: socket.socket, during: Sequence[str], stage: str) -> None:
         with contextlib.suppress(OSError), listener.accept()[0] as tool, socket.socket(socket.AF_UNIX) as server:
-            threading.Thread(target=self._relay, args=(listener, during), daemon=True).start()  # for the tool's next connection
+            threading.Thread(target=self._relay, args=(listener, during, stage), daemon=True).start()  # for the tool's next connection
             server.connect(f"{self.data}.sock")
             while data := (source := select.select([tool, server], [], [])[0][0]).recv(1 << 16):
-                if during and b"BACKUP STAGE BLOCK_DDL" in data:
+                if during and f"BACKUP STAGE {stage}".encode() in data:
                     self.sql(*during)
                 (server if source is tool else tool).sendall(data)
 

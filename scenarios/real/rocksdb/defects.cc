@@ -3,6 +3,7 @@
 // Where a defect needs a race, the calls of the other thread are made inside a call of the file system. RocksDB holds
 // no lock there, so any thread of an application can do the same.
 
+#include <malloc.h>
 #include <rocksdb/db.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/sst_file_writer.h>
@@ -10,12 +11,14 @@
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/utilities/transaction_db.h>
 
+#include <chrono>
 #include <csignal>
 #include <filesystem>
 #include <functional>
 #include <iostream>
 #include <map>
 #include <regex>
+#include <thread>
 #include <utility>
 
 namespace {
@@ -41,8 +44,8 @@ void Ingest(rocksdb::DB* db, const std::string& key, const std::string& value,
 }
 
 // Debian's build has assertions. One that fails from now on shows the defect.
-void ExpectAbort() {
-  std::signal(SIGABRT, [](int) {
+void ExpectAbort(int signal = SIGABRT) {
+  std::signal(signal, [](int) {
     std::cout << "DEFECT: " << defect_name << std::endl;
     std::_Exit(1);
   });
@@ -153,6 +156,67 @@ bool WalIsMeasuredLate(bool control) {
   (control ? live.files->before_copy : live.files->before_listing) = [&] { live.CreateAndWrite(); };
   Check(live.Checkpoint()->CreateCheckpoint(PathOf("checkpoint"), /*log_size_for_flush=*/UINT64_MAX));
   return IsNeither(before, live.Rows(), Database("checkpoint").Rows());
+}
+
+// A database with atomic flushes, whose family "busy" has a flush pending. A backup has to wait for that one.
+struct BusyDatabase : Database {
+  BusyDatabase() : Database("live", AtomicOptions()) {
+    for (const char* name : {"busy", "other"}) Check(db->CreateColumnFamily(options, name, &families.emplace_back()));
+    rocksdb::FlushOptions later;
+    later.wait = false;
+    Check(db->PauseBackgroundWork());
+    Check(db->Put({}, busy(), "first", "1"));
+    Check(db->Flush(later, busy()));
+    Check(db->Put({}, busy(), "second", "1"));
+  }
+
+  static rocksdb::Options AtomicOptions() {
+    rocksdb::Options atomic;
+    atomic.atomic_flush = true;
+    return atomic;
+  }
+  rocksdb::ColumnFamilyHandle* busy() const { return families[1]; }
+
+  // Takes the steps while a backup without the WAL waits, or in the control before it. Returns whether it is wrong.
+  bool BackUpDuring(bool control, const std::function<void()>& steps) const {
+    rocksdb::BackupEngineOptions without_wal(PathOf("backups"));
+    without_wal.backup_log_files = false;
+    rocksdb::BackupEngine* engine = nullptr;
+    Check(rocksdb::BackupEngine::Open(without_wal, options.env, &engine));
+    const std::string before = Rows();
+    if (control) steps();
+    std::thread backup([&] { Check(engine->CreateNewBackup(db, /*flush_before_backup=*/true)); });
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    if (!control) steps();
+    Check(db->ContinueBackgroundWork());
+    backup.join();
+    Check(engine->RestoreDBFromLatestBackup(PathOf("restored"), PathOf("restored")));
+    return IsNeither(before, Rows(), Database("restored").Rows());
+  }
+};
+
+bool AtomicFlushSkipsFamily(bool control) {
+  const BusyDatabase live;
+  rocksdb::WriteBatch batch;
+  Check(batch.Put(live.busy(), "debit", "1"));
+  Check(batch.Put("credit", "1"));
+  return live.BackUpDuring(control, [&] { Check(live.db->Write({}, &batch)); });
+}
+
+bool DropMeetsAtomicFlush(bool control, bool destroys_handle) {
+  if (destroys_handle) {
+    mallopt(M_PERTURB, 1);  // Freed memory is overwritten at once.
+    ExpectAbort(SIGSEGV);
+  }
+  BusyDatabase live;
+  Check(live.db->Put({}, "confirmed", "1"));
+  Check(live.db->Put({}, live.families.back(), "dropped", "1"));
+  const bool is_wrong = live.BackUpDuring(control, [&] {
+    Check(live.db->DropColumnFamily(live.families.back()));
+    if (destroys_handle) Check(live.db->DestroyColumnFamilyHandle(live.families.back()));
+    live.families.pop_back();
+  });
+  return is_wrong && !destroys_handle;
 }
 
 // Exports the default family, and imports it into a new database.
@@ -284,6 +348,9 @@ int main(int count, char** arguments) {
       {"empty-wal", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::CreateAndWrite); }},
       {"empty-wal-ingestion", [](bool control) { return EmptyWalIsCopiedLate(control, &Database::IngestAndWrite); }},
       {"wal-measured-late", WalIsMeasuredLate},
+      {"flush-skips-family", AtomicFlushSkipsFamily},
+      {"drop-cancels-flush", [](bool control) { return DropMeetsAtomicFlush(control, /*destroys_handle=*/false); }},
+      {"drop-crashes-flush", [](bool control) { return DropMeetsAtomicFlush(control, /*destroys_handle=*/true); }},
       {"export-lacks-blobs", ExportLacksBlobs},
       {"import-refuses-seqno", ImportRefusesSeqno},
       {"import-ignores-ranges", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/false); }},
