@@ -1,7 +1,7 @@
 // The steps of each defect of RocksDB; defects.sh builds this, and runs it in an empty folder.
 //
-// Where a defect needs a race, the calls of the other thread are made inside a call of the file system. RocksDB holds
-// no lock there, so any thread of an application can do the same.
+// Where a defect needs a race, the calls of the other thread are made inside a call of the file system, or while the
+// backup waits for a flush. RocksDB holds no lock there, so any thread of an application can do the same.
 
 #include <malloc.h>
 #include <rocksdb/db.h>
