@@ -43,7 +43,7 @@ holdfast_library(holdfast_driver_drill
   SRCS drill/child_work.cc drill/driver_drill_site.cc drill/folder_copy.cc drill/loaded_action.cc drill/preflight.cc
        drill/procedure_commands.cc drill/repository_disk.cc drill/repository_fault.cc drill/restore_action.cc drill/sample_reader.cc
        drill/sample_writer.cc drill/saved_states.cc drill/script_fingerprint.cc drill/shared_folders.cc drill/written_folders.cc stage/rehearsal.cc
-  DEPS holdfast_driver holdfast_drill_judge holdfast_path_shape holdfast_plan absl::time
+  DEPS holdfast_driver holdfast_drill_judge holdfast_path_shape holdfast_plan ${HOLDFAST_RE2} absl::time
   COLD)
 
 # Drivers in Python stand in folders of their systems. NAME_driver.py becomes the program holdfast-driver-NAME, and the modules that it

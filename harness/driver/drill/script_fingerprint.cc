@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "harness/driver/sandbox/script_files.h"
+#include "re2/re2.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::driver {
@@ -63,12 +64,25 @@ std::set<fs::path> NamedPaths(const std::string& text, const fs::path& folder) {
   return paths;
 }
 
+// Returns the names of the files that a shell script sources, without their folders.
+std::set<fs::path> SourcedNames(const std::string& text) {
+  const RE2 command(R"((?m)(?:^|[;&|({]|\b(?:then|else|do)\b)[ \t]*(?:\.|source)[ \t]+([^\n;&|<>]+))");
+  std::set<fs::path> names;
+  re2::StringPiece rest(text);
+  for (std::string arguments; RE2::FindAndConsume(&rest, command, &arguments);) {
+    for (const std::string& word : PathsInCommand(arguments)) names.insert(fs::path(word).filename());
+  }
+  return names;
+}
+
 // The depth is limited, since the words of a system's script name many of its neighbours.
 void AddNamedScripts(const std::string& text, const fs::path& folder, int depth, std::set<fs::path>* files) {
+  const std::set<fs::path> sourced = SourcedNames(text);
   for (const fs::path& path : NamedPaths(text, folder)) {
     std::error_code error;
     const fs::path file = fs::canonical(path, error);
-    if (error || !fs::is_regular_file(file, error) || !IsScriptOrSettings(file)) continue;
+    if (error || !fs::is_regular_file(file, error)) continue;
+    if (!sourced.contains(path.filename()) && !IsScriptOrSettings(file)) continue;
     if (files->insert(file).second && depth > 0)
       AddNamedScripts(TextOfScript(file), file.parent_path(), depth - 1, files);
   }
@@ -90,13 +104,15 @@ uint64_t FingerprintOfScripts(const BackupCommands& commands) {
     if (commands.recipe && IsScriptOrSettings(file)) scripts += TextOfScript(file);
   }
   const auto named = PathsInCommand(scripts);
+  const std::set<fs::path> sourced = SourcedNames(scripts);
   for (const std::string& word : named) {
-    if (word.starts_with('/')) AddNamedScripts(word, "/", /*depth=*/1, &files);
+    const bool is_sourced = sourced.contains(fs::path(word).filename());
+    if (word.starts_with('/')) AddNamedScripts(is_sourced ? ". " + word : word, "/", /*depth=*/1, &files);
   }
   uint64_t hash = 1;
   for (const fs::path& file : files) {
     const auto names_it = [&file](const fs::path& word) { return word.filename() == file.filename(); };
-    if (!IsScriptOrSettings(file) && std::ranges::none_of(named, names_it)) continue;
+    if (commands.recipe && !IsScriptOrSettings(file) && std::ranges::none_of(named, names_it)) continue;
     const std::string text = TextOfScript(file);
     hash = sut::Mix({hash, text.empty() ? fs::file_size(file, error) : sut::MixString(text)});
   }

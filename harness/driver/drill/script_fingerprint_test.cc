@@ -23,6 +23,7 @@ class ScriptFingerprintTest : public InFolder {
 
 TEST_F(ScriptFingerprintTest, TheUsualWaysToSourceAFileAreFollowed) {
   EXPECT_TRUE(Sees(". ./.env", "bin/.env"));
+  EXPECT_TRUE(Sees("set -e\n[ -r config ] && . \"$(dirname $0)/config\"", "bin/config"));
   EXPECT_TRUE(Sees("source backup.cfg", "bin/backup.cfg"));
   EXPECT_TRUE(Sees(". ${0%/*}/common.sh", "bin/common.sh"));
   EXPECT_TRUE(Sees("LIB=$(dirname $0)/../lib; . ${LIB}/dump.sh", "lib/dump.sh"));
@@ -33,11 +34,13 @@ TEST_F(ScriptFingerprintTest, TheUsualWaysToSourceAFileAreFollowed) {
 TEST_F(ScriptFingerprintTest, OtherScriptsAndLogsDoNotCount) {
   EXPECT_FALSE(Sees("for f in conf.d/*.sh; do case $f in *) . $f; esac; done", "bin/other.sh"));
   EXPECT_FALSE(Sees("date | tee backup.log", "bin/backup.log"));
+  EXPECT_FALSE(Sees("find . -newer stamp", "bin/stamp"));
 }
 
 TEST_F(ScriptFingerprintTest, ARecipeMaySourceAFileOutsideItsFolder) {
   commands_.recipe.emplace().folder = At("bin");
   EXPECT_TRUE(Sees(". " + At("lib/dump.sh").string(), "lib/dump.sh"));
+  EXPECT_TRUE(Sees(". " + At("default/backup").string(), "default/backup"));
 }
 
 }  // namespace
