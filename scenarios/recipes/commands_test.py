@@ -246,6 +246,13 @@ class Postgres(InFolder):
         self.replace(script, "touch ", 'cp -r "$HOLDFAST_REPOSITORY/wal" "$PGDATA"; touch ')
         self.assertIn("restore.hides-failure", self.holdfast(*run, status=1))
 
+    def test_a_restored_server_may_be_set_to_log_elsewhere(self) -> None:
+        script = self.copy("pg_basebackup") / "restore"
+        settings = "logging_collector=on log_destination=csvlog log_min_messages=panic"
+        script.write_text(script.read_text() + f'printf "%s\\n" {settings} >>"$PGDATA/postgresql.auto.conf"\n')
+        (self.folder / "plan").write_text(plan(BACKUP))
+        self.assertRegex(self.holdfast("run", "--recipe=mine", "--plan=plan", "--strict", "--repeat=0", "--no-minimize"), " held in [1-9]")
+
     def test_a_bare_sync_makes_the_archive_durable(self) -> None:
         script = self.copy("pg_basebackup") / "archive-wal"
         self.replace(script.with_name("backup"), "tries < 50", "tries < 500")

@@ -187,13 +187,21 @@ class Servers:
                  "NO_SYNC": "--no-sync" if self.tuning["fsync"] == "off" else "",
                  "SOCKET_LOCK": f"{SOCKETS}/.s.PGSQL.{self.places[n].ports['sql']}.lock" if self._has_socket(n) else "",
                  "FOR_USER": str(n) if self.user_backup else "",
-                 # A restored server that wrote to the user's archive would change what later restores find there.
-                 "OPTIONS": "-c archive_mode=off" if self._is_test_restore and self.covers != "covers_missing" else ""},
+                 "OPTIONS": " ".join("-c " + setting for setting in self._forced_settings())},
             client_env=self._client_env(n),
             files={"supervisor.sh": SUPERVISOR, "settings.conf": configuration(self._settings(n)),
                    "hba.conf": "".join(f"host {name} all all trust\nlocal {name} all trust\n"
                                        for name in ("all", "replication"))},
             ready=pb.NodeCommand.Ready(kind="log", text="database system is ready to accept"))
+
+    def _forced_settings(self) -> list[str]:
+        """Returns the settings that a user's commands can't change."""
+        # The log tells when the server is ready, and why it has ended.
+        settings = ["logging_collector=off", "log_destination=stderr", "log_min_messages=warning", "lc_messages=C"]
+        # A restored server that wrote to the user's archive would change what later restores find there.
+        if self._is_test_restore and self.covers != "covers_missing":
+            settings.append("archive_mode=off")
+        return settings if self.user_backup else []
 
     def _has_socket(self, n: int) -> bool:
         return n == 1 and self.user_backup is not None and self.user_backup.sandboxed
