@@ -90,6 +90,10 @@ bool StandsStill(Drill::Fault fault) {
   return fault == Drill::PAUSE || fault == Drill::TWICE || fault == Drill::EXPIRY || fault == Drill::CHANGES;
 }
 
+bool StandsStillBefore(const Drill::Call& call) {
+  return OperationOf(call) == DiskOperation::kOpen && call.has_is_after() && !call.is_after();
+}
+
 bool IsPromised(Drill::Fault fault, const BackupProcedure& procedure) {
   if (fault == Drill::POWER || fault == Drill::POWER_AFTER) return procedure.is_durable;
   return fault != Drill::CHANGES || procedure.allows_ddl;

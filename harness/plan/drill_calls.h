@@ -42,6 +42,8 @@ std::string KindText(const Drill::Call& call);
 bool StrikesAtCall(const Drill& drill);
 // Returns whether the fault stops the command while something else happens.
 bool StandsStill(Drill::Fault fault);
+// Returns whether such a fault stops the command before this call. Otherwise the call takes effect first.
+bool StandsStillBefore(const Drill::Call& call);
 // Returns whether a checkpoint comes between the native commands of the step and its action.
 bool BeginsWithCheckpoint(const Step& step);
 // Returns whether the procedure promises that its backups withstand the fault. Otherwise the harm is only counted.

@@ -220,6 +220,11 @@ class Recipes(unittest.TestCase):
         self.change("restore", LOAD, f"tail -c 1 $name >/dev/null; [ -e $name ] || name=$(ls *.gz | tail -n 1); {LOAD}")
         self.assertIn("EXPIRY at tail open", self.call(1, "enumerate", "--folders=0", "--fault=EXPIRY"))
 
+    def test_an_expiry_strikes_before_a_restore_opens_its_first_file(self) -> None:
+        # As sqlite3 does, <> creates a file that is missing.
+        self.change("restore", LOAD, f'[ -s $name ]; exec 3<>$name; name=/dev/fd/3; [ -s $name ] || exit 0; {LOAD}')
+        self.assertIn("stood still before the opening", self.call(1, "enumerate", "--folders=0", "--fault=EXPIRY"))
+
     def test_an_expiry_that_counts_a_failed_backup_is_found(self) -> None:
         self.change("expire", "ls *.gz", "ls")
         self.assertIn("50 %; EXPIRE", self.call(1, "enumerate", "--folders=0", "--fault=FULL_DISK"))

@@ -94,6 +94,10 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
     case Drill::POWER:
       return CutPower(is_after ? CallFate::kGoOn : CallFate::kDiskDead);
     default:
+      if (plan::StandsStillBefore(place)) {
+        StandStill();
+        return status_.Update(disk_->Release(CallFate::kRepeated));
+      }
       system_->user_backup()->Family().Signal(SIGSTOP);
       status_.Update(disk_->Release(CallFate::kGoOn));
       StandStill();

@@ -4,7 +4,8 @@
 // of a server. IO_ERROR fails the operation, and a file that could not be read stays so until the action ends. KILL
 // kills the caller. POWER stops all commands and servers at one instant, kills them, and takes from the repository what
 // was not synced; the servers' own files lose nothing. These two come either before or right after an operation that
-// changes a name. PAUSE, TWICE, EXPIRY and CHANGES let the operation pass, and stop the command for a while.
+// changes a name. PAUSE, TWICE, EXPIRY and CHANGES stop the command for a while, after the operation or
+// before the opening of a file.
 //
 // Thread rule: that of LiveSystem.
 

@@ -197,7 +197,8 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   return kinds;
 }
 
-// A backup may expire between any two programs that read it, so each of them stands still once.
+// A backup may expire between any two programs that read it, so each of them stands still once. It may also
+// expire before the first one, when the script has only seen that it exists.
 std::vector<Drill::Call> MainKinds(const FaultRule& rule, const Drill& drill, const std::vector<Drill::Call>& kinds,
                                    const std::vector<Drill::Call>& calls) {
   const Drill::Call main = MainKindOf(kinds, calls);
@@ -205,6 +206,11 @@ std::vector<Drill::Call> MainKinds(const FaultRule& rule, const Drill& drill, co
   if (rule.fault != Drill::EXPIRY || drill.action() != Drill::RESTORE || drill.target() != Drill::NAME) return chosen;
   std::ranges::copy_if(KindsOf(rule.operation, calls, 1), std::back_inserter(chosen),
                        [&main](const Drill::Call& kind) { return PlaceText(kind) != PlaceText(main); });
+  Drill::Call& first = chosen.emplace_back(main);
+  first.set_program("*");
+  first.set_shape("*");
+  first.set_nth(1);
+  first.set_is_after(false);
   return chosen;
 }
 
@@ -517,7 +523,10 @@ std::string EntryText(const ListEntry& entry) {
     if (drill.action() == Drill::BACKUP && !drill.is_calm()) absl::StrAppend(&text, " at pace ", drill.pace());
     if (fault == Drill::NO_FAULT) continue;
     absl::StrAppend(&text, " ", Drill::Fault_Name(fault));
-    if (drill.has_call()) absl::StrAppend(&text, drill.call().is_after() ? " after " : " at ", PlaceText(drill.call()));
+    const char* const side = drill.call().is_after()           ? " after "
+                             : StandsStillBefore(drill.call()) ? " before "
+                                                               : " at ";
+    if (drill.has_call()) absl::StrAppend(&text, side, PlaceText(drill.call()));
     if (drill.fault() == Drill::POWER_AFTER) {
       absl::StrAppend(&text, " with salt ", step.salt());
     } else {

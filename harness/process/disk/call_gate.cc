@@ -33,6 +33,7 @@ CallGate::Passage CallGate::Pass(pid_t thread, const HeldCall& call, const Inode
     if (!is_decided || hold->fate == CallFate::kDiskDead || state_ == State::kDead) return Passage::kRefused;
     if (hold->fate == CallFate::kDropped) return Passage::kRefused;
     if (hold->fate == CallFate::kIoError) return Passage::kIoError;
+    if (hold->fate == CallFate::kRepeated) return Passage::kStale;
   }
   return unreadable_.contains({inode, call.kind.operation}) ? Passage::kIoError : Passage::kGoOn;
 }

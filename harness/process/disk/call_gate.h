@@ -34,6 +34,7 @@ class CallGate {
     kGoOn,
     kIoError,
     kRefused,  // the operation fails with EIO too, but a sync keeps hold of the dirty bytes
+    kStale,    // it is answered with ESTALE, after which the kernel tries once more
   };
 
   // Returns quickly whether Pass has to know the operations.

@@ -75,6 +75,8 @@ enum class CallFate : uint8_t {
   kDiskDead,
   // The caller was killed. Its operation ends without any effect.
   kDropped,
+  // The kernel looks up the path anew and repeats the call, as if that began only now. Only for the opening of a file.
+  kRepeated,
 };
 
 }  // namespace holdfast::process

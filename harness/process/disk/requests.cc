@@ -91,8 +91,9 @@ class Requests {
   static bool Fails(fuse_req_t request, DiskOperation operation, Mirror::Subject subject, Mirror::Subject target = {},
                     uint64_t offset = 0) {
     const Mirror::Subject counted = target.node != 0 ? target : subject;
-    if (Self(request).Admit(fuse_req_ctx(request)->pid, operation, counted, offset) != Passage::kGoOn) {
-      Answer(request, EIO);
+    const Passage passage = Self(request).Admit(fuse_req_ctx(request)->pid, operation, counted, offset);
+    if (passage != Passage::kGoOn) {
+      Answer(request, passage == Passage::kStale ? ESTALE : EIO);
       return true;
     }
     const auto strike = Self(request).Meet(fuse_req_ctx(request)->pid, {operation}, subject, target);

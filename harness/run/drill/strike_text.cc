@@ -46,6 +46,7 @@ const char* MeanwhileText(Drill::Fault fault) {
 std::string StrikeOnDiskText(const std::string& operation, const Strike& strike) {
   const std::string when = absl::StrCat(strike.is_after ? "right after " : "at ", operation);
   const std::string by = " by " + strike.program;
+  const char* const side = strike.place && plan::StandsStillBefore(*strike.place) ? "before " : "after ";
   switch (strike.fault) {
     case Drill::FULL_DISK:
     case Drill::LAST_WRITE:
@@ -59,7 +60,7 @@ std::string StrikeOnDiskText(const std::string& operation, const Strike& strike)
     case Drill::POWER:
       return absl::StrCat("the power went ", when, by, " (", strike.file_system, ")");
     default:
-      return absl::StrCat(MeanwhileText(strike.fault), " while the command stood still after ", operation, by);
+      return absl::StrCat(MeanwhileText(strike.fault), " while the command stood still ", side, operation, by);
   }
 }
 
