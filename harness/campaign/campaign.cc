@@ -85,6 +85,7 @@ absl::Status RunningCampaign::Resume() {
 }
 
 absl::Status RunningCampaign::Start() {
+  if (const auto left = TimeLeft()) spent_before_ms_ += std::min<uint64_t>(options_.prepared_ms, left->count() / 4);
   const plan::Capabilities& system = options_.system->capabilities();
   SetSystem(system, state_.mutable_tally());
   state_.set_repeats(options_.repeats);

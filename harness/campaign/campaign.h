@@ -128,7 +128,7 @@ class RunningCampaign {
   int64_t known_causes_ = 0;   // as HasEnoughCauses has last counted them
   int64_t runs_to_spare_ = 0;  // New plans add to these, and investigations use them up.
   Clock::time_point begun_;
-  uint64_t spent_before_ms_ = 0;               // by the campaign, before it was resumed
+  uint64_t spent_before_ms_ = 0;               // in preparation, and before the campaign was resumed
   std::optional<uint64_t> investigate_at_ms_;  // as SpentMs
   Clock::time_point counted_;                  // at the last call of CountTime
   uint64_t counted_findings_ms_ = 0;

@@ -93,6 +93,20 @@ std::string CountsOf(const Campaign& campaign) {
   return text.str();
 }
 
+TEST_F(CampaignTest, ThePreparationCountsForAtMostAQuarterOfTheDuration) {
+  using std::chrono::hours;
+  constexpr uint64_t kHourMs = 3'600'000;
+  for (const auto& [prepared, left] : {std::pair(1, 7), std::pair(9, 6)}) {
+    Options options = DefaultOptions();
+    options.settings.set_duration_ms(8 * kHourMs);
+    options.prepared_ms = prepared * kHourMs;
+    const std::unique_ptr<CampaignFolder> folder = CampaignFolder::Passing();
+    RunningCampaign campaign(folder.get(), options);
+    ASSERT_TRUE(campaign.Begin().ok());
+    EXPECT_EQ(std::chrono::ceil<hours>(campaign.TimeLeft().value_or(hours(0))).count(), left);
+  }
+}
+
 TEST_F(CampaignTest, OneDefectIsOneCauseHoweverManyPlansFail) {
   const Campaign campaign = Run(Folder("a"), SettingsOf(1, 25, {"metadata-not-synced"}));
   ASSERT_EQ(campaign.causes_size(), 1) << campaign.DebugString();

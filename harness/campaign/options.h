@@ -29,6 +29,9 @@ struct Options {
   bool changes_a_row = false;    // see run::RunnerOptions
   bool takes_short_cuts = true;  // in the list of faults; see search/fault_list_run.h
   std::string plan_folder = {};  // Each random plan is written there, unless this is empty.
+  // The trial runs of a user's commands took so long. That counts for at most a quarter of the duration, so that a slow
+  // --load leaves time for plans.
+  uint64_t prepared_ms = 0;
 
   // --- What becomes of those that fail
   int64_t minimize_ms_max = 60'000;  // of one finding; 0: findings are kept as they were found

@@ -252,6 +252,7 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
                 const std::function<absl::Status(const campaign::Campaign&, const campaign::Settings&)>& print) {
   absl::StatusOr<campaign::KnownCauses> known = LoadKnownCauses(flags.known_file);
   if (!known.ok()) return Fail(known.status());
+  const auto begun = std::chrono::steady_clock::now();
   const absl::StatusOr<ChosenSystem> system = ChosenSystem::Make(flags.system);
   if (!system.ok()) return Fail(system.status());
   if (absl::Status status = CheckPinned(flags.options.settings, system->get()->capabilities()); !status.ok())
@@ -267,6 +268,10 @@ int RunCampaign(CampaignFlags flags, const std::function<absl::Status(campaign::
 
   flags.options.known = *std::move(known);
   flags.options.system = system->get();
+  // The duration of `try` is that of its list.
+  if (system->get()->capabilities().can(plan::Ability::kDrills) && !HasStage(flags.system)) {
+    flags.options.prepared_ms = (std::chrono::steady_clock::now() - begun) / std::chrono::milliseconds(1);
+  }
   if ((*folder)->is_kept()) flags.options.pool.memory_bytes_max = flags.memory_mib << 20;
   campaign::Progress progress(stderr, flags.where);
   Watch(&progress, &flags.options);
