@@ -47,11 +47,14 @@ size_t RandomLettersAt(std::string_view name, size_t at) {
     return rest.size() >= count && std::ranges::all_of(rest.substr(0, count), is_letter) &&
            (rest.size() == count || !IsAlphanumeric(rest[count]));
   };
-  const bool is_rsync = before.size() > 2 && before.starts_with('.') && before.ends_with('.');
-  if (is_rsync && rest.size() == kMkstempLetters && has(kMkstempLetters, IsAlphanumeric)) return kMkstempLetters;
+  // A temporary copy of NAME is .NAME.RANDOM for rsync, and .NAME.RANDOM.ENDING for programs in Python.
+  const bool is_copy = before.size() > 2 && before.starts_with('.') && before.ends_with('.');
+  if (is_copy && rest.size() == kMkstempLetters && has(kMkstempLetters, IsAlphanumeric)) return kMkstempLetters;
   if (before.ends_with("tmp.") && has(kMktempLetters, IsAlphanumeric)) return kMktempLetters;
   if (before.empty() || !has(kPythonLetters, IsPythonLetter)) return 0;
   if (before.ends_with("tmp")) return kPythonLetters;
+  // Behind a NAME that is no number, eight letters are more likely a word, as in .db.snapshot.tmp.
+  if (is_copy && IsDigit(before[1]) && rest.substr(kPythonLetters).starts_with('.')) return kPythonLetters;
   const std::string_view letters = rest.substr(0, kPythonLetters);
   const auto ends_number = [](char first, char second) { return IsDigit(first) && IsLower(second); };
   const bool is_mixed = std::ranges::adjacent_find(letters, ends_number) != letters.end();

@@ -20,6 +20,7 @@ TEST(PathShapeTest, ReplacesWhatVariesAndKeepsWords) {
       {"base/16384/16397.1", "base/#/#"},
       {"global/pg_filenode.map", "global/pg_filenode.map"},
       {"PG_VERSION", "PG_VERSION"},
+      {".db.snapshot.tmp", ".db.snapshot.tmp"},
       {"backup_manifest.tmp", "backup_manifest.tmp"},
       {"WiredTiger.turtle", "WiredTiger.turtle"},
       {"pg_wal/0000000100000000000000AF.partial", "pg_wal/#.partial"},
@@ -54,6 +55,7 @@ TEST(PathShapeTest, AlwaysRecognizesTheDefaultNamesOfTemporaryFiles) {
     ASSERT_EQ(ShapeOf(".1259." + any(kLetters, 6)), ".#");
     ASSERT_EQ(ShapeOf("tmp." + any(kLetters, 10) + "/dump"), "tmp.#/dump");
     ASSERT_EQ(ShapeOf("tmp" + any(kPythonLetters, 8) + ".info"), "tmp#.info");
+    ASSERT_EQ(ShapeOf(".000000010000000000000017." + any(kPythonLetters, 8) + ".uncompressed"), ".#.uncompressed");
     ASSERT_EQ(ShapeOf("index/" + any("0123456789abcdef", 64) + "-tmp-" + any("0123456789", 9)), "index/#-tmp-#");
   }
 }
