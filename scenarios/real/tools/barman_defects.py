@@ -62,6 +62,18 @@ def segment_not_synced(control: bool) -> Outcome:
     return "a sync", "a sync" if re.search(rf"sync\(\d+<.*{segment}", before + after * control) else "no sync before the rename"
 
 
+def compressed_not_synced(control: bool) -> Outcome:
+    """archive-wal removes a segment before it syncs the compressed copy. The control asks only whether that is synced at all."""
+    barman = Barman("backup_method = postgres", "compression = gzip")
+    segment = commit(barman.server, "one")
+    run("strace", "--follow-forks", "--output=calls", "--decode-fds=path", "--trace=fsync,fdatasync,syncfs,sync,unlink",
+        "barman", "archive-wal", "main")
+    before, removal, after = Path("calls").read_text().partition(f'/incoming/{segment}") = 0')
+    if not removal:
+        raise Failed("the segment was not removed")
+    return "a sync", "a sync" if re.search(rf"sync\(\d+<.*/wals/.*{segment}", before + after * control) else "no sync before the removal"
+
+
 def half_deleted(control: bool) -> Outcome:
     """The deletion of a backup is killed after some of its files. The control is killed before the first one."""
     barman = Barman()

@@ -29,6 +29,7 @@ DEFECTS = {
     "barman-index-lacks-segment": barman_defects.index_lacks_segment,
     "barman-other-history": barman_defects.other_history,
     "barman-segment-not-synced": barman_defects.segment_not_synced,
+    "barman-compressed-not-synced": barman_defects.compressed_not_synced,
     "barman-half-deleted": barman_defects.half_deleted,
     "barman-index-torn": barman_defects.index_torn,
     "barman-unreadable-segment": barman_defects.unreadable_segment,
