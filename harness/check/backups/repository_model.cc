@@ -36,16 +36,32 @@ void RepositoryModel::OnExpiry(uint32_t keep) {
   for (Backup& backup : backups_) backup.is_promised = backup.is_promised && backup.period > newest_gone;
 }
 
-std::optional<Violation> RepositoryModel::OnList(const std::vector<std::string>& names) {
-  for (auto name = names.rbegin(); name != names.rend(); ++name) {
-    if (std::ranges::find(backups_, *name, &Backup::name) != backups_.end()) continue;
+void RepositoryModel::NoteNewNames(const std::vector<std::string>& names) {
+  // A name that has never been seen can only be that of a failed backup, so it goes first.
+  std::vector<std::string> ordered(names.rbegin(), names.rend());
+  std::ranges::stable_partition(ordered, [this](const std::string& name) { return !unlisted_.contains(name); });
+  for (const std::string& name : ordered) {
+    if (std::ranges::find(backups_, name, &Backup::name) != backups_.end()) continue;
+    const auto older = unlisted_.find(name);
     const auto failed = std::find_if(backups_.rbegin(), backups_.rend(), [](auto& one) { return one.name.empty(); });
-    if (failed != backups_.rend()) failed->name = *name;
+    if (failed != backups_.rend()) {
+      failed->name = name;
+      if (older != unlisted_.end()) failed->returned_from = older->second.returned_from;
+    } else if (older != unlisted_.end()) {
+      backups_.insert(std::ranges::upper_bound(backups_, older->second.period, {}, &Backup::period), older->second);
+    }
   }
+}
+
+std::optional<Violation> RepositoryModel::OnList(const std::vector<std::string>& names) {
+  NoteNewNames(names);
   std::optional<Violation> lost;
   for (Backup& backup : backups_) {
     backup.is_offered = !backup.name.empty() && std::ranges::find(names, backup.name) != names.end();
-    if (backup.is_offered || !backup.is_promised) continue;
+    if (backup.is_offered || backup.name.empty()) continue;
+    backup.returned_from = backup.returned_from.value_or(backup.period);
+    unlisted_[backup.name] = backup;
+    if (!backup.is_promised) continue;
     lost =
         Violation("backup.not-offered", {{"snapshot", backup.number}, {"name", history::ReadableText(backup.name)}},
                   {"the list has " +
@@ -63,6 +79,7 @@ void RepositoryModel::OnArchived(uint32_t period) {
 
 void RepositoryModel::OnFork(uint32_t period) {
   for (Backup& backup : backups_) backup.is_abandoned |= backup.period > period;
+  for (auto& [name, backup] : unlisted_) backup.is_abandoned |= backup.period > period;
   std::erase_if(marks_, [period](const Mark& mark) { return mark.period > period; });
   OnUnseenChanges();
 }

@@ -11,6 +11,7 @@
 #define HARNESS_CHECK_BACKUPS_REPOSITORY_MODEL_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,6 +31,9 @@ class RepositoryModel {
     bool is_offered = false;    // by the last list
     bool is_abandoned = false;  // The history has forked before its end.
     bool is_second = false;     // It began during another backup, and has succeeded under a name of its own.
+    // Its name was off the list and has returned: a power loss has undone an expiry, or a failed backup has used the
+    // name again. So it may hold any moment from this period on.
+    std::optional<uint32_t> returned_from = {};
   };
   struct Mark {
     uint32_t period = 0;
@@ -65,8 +69,11 @@ class RepositoryModel {
   bool IsNewestAbandoned(uint32_t period) const;
 
  private:
+  void NoteNewNames(const std::vector<std::string>& names);
+
   bool has_archive_;
-  std::vector<Backup> backups_;  // those that may be in the repository, the oldest first
+  std::vector<Backup> backups_;             // those that may be in the repository, the oldest first
+  std::map<std::string, Backup> unlisted_;  // those that a list has lacked, by their names
   std::vector<Mark> marks_;
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded
   bool is_latest_known_ = true;

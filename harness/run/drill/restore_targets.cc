@@ -30,6 +30,7 @@ RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
            .events_before = period.events_before,
            .circumstances = {},
            .backup = backup};
+  if (backup.returned_from) one.order.wanted = {.period = *backup.returned_from, .is_open = true};
   if (period.is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
   if (backup.number < record_->backups() && !keeps_only_newest_) one.circumstances.push_back(Situation::kOlderBackup);
   return one;
