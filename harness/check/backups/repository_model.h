@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,9 +32,9 @@ class RepositoryModel {
     bool is_offered = false;    // by the last list
     bool is_abandoned = false;  // The history has forked before its end.
     bool is_second = false;     // It began during another backup, and has succeeded under a name of its own.
-    // Its name was off the list and has returned: a power loss has undone an expiry, or a failed backup has used the
-    // name again. So it may hold any moment from this period on.
-    std::optional<uint32_t> returned_from = {};
+    // A list may show a failed backup late, or a name again after a power loss has undone its expiry. The name then
+    // stands for the backup of one of these periods, and `period` is a guess until a restore has told which.
+    std::set<uint32_t> candidates = {};
   };
   struct Mark {
     uint32_t period = 0;
@@ -47,8 +48,10 @@ class RepositoryModel {
   void OnBackup(uint32_t number, uint32_t period, const std::string& name);
   // An expiry has begun that keeps at least so many of the newest backups. It may have failed.
   void OnExpiry(uint32_t keep);
-  // Returns a violation if a promised backup is not among the names. A new name is that of the last failed backup.
+  // Returns a violation if a promised backup is not among the names. A new name is that of a failed backup.
   std::optional<Violation> OnList(const std::vector<std::string>& names);
+  // The backup of this name has restored to a moment of this period, which is one of its candidates.
+  void OnIdentified(const std::string& name, uint32_t period);
   // The archive command has succeeded for all that came before the `earliest` moment of the period.
   void OnArchived(uint32_t period);
   // REQUIRES: the log beyond that time is archived.
@@ -69,11 +72,21 @@ class RepositoryModel {
   bool IsNewestAbandoned(uint32_t period) const;
 
  private:
-  void NoteNewNames(const std::vector<std::string>& names);
+  struct Expiry {
+    uint32_t keep = 0;
+    uint32_t newest = 0;  // the period of the last backup before it
+  };
+
+  void Apply(const Expiry& expiry);
+  void NoteNewName(const std::string& name);
+  void Insert(Backup backup, uint32_t period);
 
   bool has_archive_;
-  std::vector<Backup> backups_;             // those that may be in the repository, the oldest first
-  std::map<std::string, Backup> unlisted_;  // those that a list has lacked, by their names
+  std::vector<Backup> backups_;            // those that may be in the repository, the oldest first
+  std::vector<Backup> unlisted_;           // those that a list has lacked
+  std::multiset<uint32_t> nameless_;       // the periods of the failed backups whose names are not known
+  std::map<uint32_t, bool> is_abandoned_;  // for the period of each backup
+  std::vector<Expiry> expiries_;
   std::vector<Mark> marks_;
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded
   bool is_latest_known_ = true;

@@ -1,4 +1,4 @@
-// Property: a name that returns to the list has to restore, and may hold the data that it held before.
+// Property: a name that returns to the list or comes late has to restore to a backup that it can stand for.
 
 #include "harness/check/backups/repository_model.h"
 
@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace holdfast::check {
 namespace {
@@ -26,36 +27,53 @@ std::vector<std::string> OwedAfterList(const std::vector<std::string>& names, Re
   EXPECT_FALSE(model->OnList(names).has_value());
   std::vector<std::string> owed;
   for (const RepositoryModel::Backup& one : model->Restorable()) {
-    owed.push_back(
-        absl::StrCat(one.name, one.returned_from ? " from " : " of ", one.returned_from.value_or(one.period)));
+    owed.push_back(one.candidates.empty() ? absl::StrCat(one.name, " is ", one.period)
+                                          : absl::StrCat(one.name, " may be ", absl::StrJoin(one.candidates, " or ")));
   }
   return owed;
 }
 
 TEST(RepositoryModelTest, ANameThatReturnsHasToRestoreButMayGoAgain) {
   RepositoryModel model = AfterExpiry();
-  EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("a from 1", "b of 2"));
-  EXPECT_THAT(OwedAfterList({"b"}, &model), ElementsAre("b of 2"));
+  EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("a may be 1", "b is 2"));
+  EXPECT_THAT(OwedAfterList({"b"}, &model), ElementsAre("b is 2"));
 }
 
-TEST(RepositoryModelTest, AfterAFailedBackupItMayBeTheOldOrTheNewOne) {
-  RepositoryModel model = AfterExpiry();
-  model.OnBackup(3, 4, "");
-  EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("b of 2", "a from 1"));
-  model.OnExpiry(1);
-  EXPECT_THAT(OwedAfterList({"a"}, &model), ElementsAre("a from 1"));
+TEST(RepositoryModelTest, ARestoreTellsWhetherAFailedBackupHasUsedTheNameAgain) {
+  for (const uint32_t period : {1, 4}) {
+    RepositoryModel model = AfterExpiry();
+    model.OnBackup(3, 4, "");
+    EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("b is 2", "a may be 1 or 4"));
+    model.OnIdentified("a", period);
+    model.OnExpiry(1);
+    EXPECT_EQ(model.OnList({"a"}).has_value(), period == 1);
+  }
 }
 
 TEST(RepositoryModelTest, AFailedBackupGetsTheNameThatIsNew) {
   RepositoryModel model = AfterExpiry();
   model.OnBackup(3, 4, "");
-  EXPECT_THAT(OwedAfterList({"c", "b", "a"}, &model), ElementsAre("a from 1", "b of 2", "c of 4"));
+  EXPECT_THAT(OwedAfterList({"a", "b", "c"}, &model), ElementsAre("a may be 1", "b is 2", "c is 4"));
 }
 
 TEST(RepositoryModelTest, ABackupThatSucceedsUnderAnOldNameOwesItsOwnMoment) {
   RepositoryModel model = AfterExpiry();
   model.OnBackup(3, 4, "a");
-  EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("b of 2", "a of 4"));
+  EXPECT_THAT(OwedAfterList({"a", "b"}, &model), ElementsAre("b is 2", "a is 4"));
+}
+
+TEST(RepositoryModelTest, AFailedBackupThatIsListedLateHasToRestoreAndCountsInAnExpiry) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 4, "");
+  EXPECT_THAT(OwedAfterList({"b"}, &model), ElementsAre("b is 2"));
+  RepositoryModel failing = model;
+  failing.OnBackup(4, 5, "");
+  EXPECT_THAT(OwedAfterList({"b", "c"}, &failing), ElementsAre("b is 2", "c may be 4 or 5"));
+
+  model.OnBackup(4, 5, "d");
+  model.OnExpiry(2);
+  EXPECT_TRUE(RepositoryModel(model).OnList({"d"}).has_value());
+  EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("c may be 4 or 5", "d is 5"));
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Try(const Order& order, Dril
   const DrillSite::Target& target = order.target;
   absl::StatusOr<DrillSite::Restored> restored = record_->site().Restore(target, server, step);
   if (!restored.ok()) return restored.status();
-  Attempt attempt{*std::move(restored), {}};
+  Attempt attempt{*std::move(restored), {}, order.wanted.period};
   const CommandRun& command = attempt.restored.command;
   const std::string what = target.kind == plan::Drill::NAME     ? absl::StrCat("backup ", target.backup)
                            : target.kind == plan::Drill::LATEST ? "the latest state"
@@ -62,6 +62,13 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Try(const Order& order, Dril
     state->begin()->second = {.text = "changed by the canary"};
   }
   if (state) attempt.comparison = record_->judge().Compare(order.wanted, *state);
+  for (const uint32_t period : order.candidates) {
+    if (!state || !attempt.comparison.violation) break;
+    check::DrillJudge::Comparison other = record_->judge().Compare({.period = period}, *state);
+    if (other.violation) continue;
+    attempt.comparison = std::move(other);
+    attempt.period = period;
+  }
   return attempt;
 }
 

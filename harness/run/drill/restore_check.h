@@ -18,7 +18,8 @@ class RestoreCheck {
   struct Order {
     DrillSite::Target target;
     check::DrillJudge::Wanted wanted;
-    plan::Step step = {};  // has the fault of the restore
+    std::set<uint32_t> candidates = {};  // The backup of any of these periods is right too.
+    plan::Step step = {};                // has the fault of the restore
     // These have happened to the target since it was last restored. The newest comes last.
     std::vector<Situation> disturbances = {};
     bool goes_on = false;   // The restored server becomes the original.
@@ -27,6 +28,7 @@ class RestoreCheck {
   struct Attempt {
     DrillSite::Restored restored;
     check::DrillJudge::Comparison comparison;
+    uint32_t period = 0;  // the wanted one, or the candidate that has come back
 
     bool has_all() const { return restored.state && !comparison.violation; }
     bool has_failed_under_fault() const { return restored.command.strike && !restored.command.succeeded; }

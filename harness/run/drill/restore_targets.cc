@@ -26,11 +26,11 @@ RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
            .order = {.target = {plan::Drill::NAME, backup.number, backup.name},
                      .wanted = {.period = backup.period,
                                 .is_open = keeps_only_newest_,
-                                .is_of_second = backup.is_second && !keeps_only_newest_}},
+                                .is_of_second = backup.is_second && !keeps_only_newest_},
+                     .candidates = backup.candidates},
            .events_before = period.events_before,
            .circumstances = {},
            .backup = backup};
-  if (backup.returned_from) one.order.wanted = {.period = *backup.returned_from, .is_open = true};
   if (period.is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
   if (backup.number < record_->backups() && !keeps_only_newest_) one.circumstances.push_back(Situation::kOlderBackup);
   return one;
@@ -126,7 +126,8 @@ void RestoreTargets::NoteExpiry(const plan::Drill& drill, const CommandRun& expi
 bool RestoreTargets::Check(Case one, const Options& options) {
   const plan::Drill& drill = options.step.drill();
   const bool is_asked_for = drill.action() != plan::Drill::BACKUP || drill.restore_fault() != plan::Drill::NO_FAULT;
-  if (!is_asked_for && one.key.first == plan::Drill::NAME && Recall(one.key)) return true;
+  const bool is_identified = one.order.candidates.empty();
+  if (!is_asked_for && is_identified && one.key.first == plan::Drill::NAME && Recall(one.key)) return true;
   if (checked_.contains(one.key)) one.events_before = checked_.at(one.key).events;
   for (size_t i = one.events_before; i < events_.size(); ++i) one.order.disturbances.push_back(events_[i].situation);
   one.order.step = options.step;
@@ -161,6 +162,7 @@ bool RestoreTargets::Check(Case one, const Options& options) {
   restores_.Count(one.order, *attempt, one.circumstances);
   if (attempt->is_right()) {
     checked_[one.key] = Now();
+    if (!is_identified) model_.OnIdentified(one.order.target.text, attempt->period);
     return true;
   }
   check::Violation violation = ViolationOf(one, *attempt);
@@ -227,6 +229,9 @@ void RestoreTargets::List() {
   if (violation && listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
   if (violation) Blame(*std::move(violation), listed_.events);
   listed_ = Now();
+  for (const Backup& backup : model_.Restorable()) {
+    if (!backup.candidates.empty()) Restore(backup, {});
+  }
 }
 
 check::Facts RestoreTargets::FactsSince(size_t events_before) const {

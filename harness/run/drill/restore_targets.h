@@ -61,6 +61,7 @@ class RestoreTargets {
   // one.
   bool IsRefused(const Backup& backup);
   // Lists the backups, if the recipe can.
+  // A name that may stand for several backups, or has come late, is restored at once.
   void List();
 
   // From now on, a target that is older than this moment is not restored if the memory knows the result. May be null.
