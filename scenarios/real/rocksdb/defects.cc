@@ -318,6 +318,29 @@ bool IngestionIsHidden(bool control) {
   return found != "new";
 }
 
+// Leaves a prepared transaction in the database, unless it `commits`.
+void Prepare(rocksdb::TransactionDB* db, bool commits) {
+  const std::unique_ptr<rocksdb::Transaction> transaction(db->BeginTransaction({}));
+  Check(transaction->SetName("pending"));
+  Check(transaction->Put("other", "1"));
+  Check(transaction->Prepare());
+  if (commits) Check(transaction->Commit());
+}
+
+// In the control the transaction commits before the database is closed.
+bool PreparedCloseAborts(bool control) {
+  rocksdb::Options options;
+  options.create_if_missing = true;
+  rocksdb::TransactionDBOptions locking;
+  locking.write_policy = rocksdb::WRITE_PREPARED;
+  rocksdb::TransactionDB* db = nullptr;
+  Check(rocksdb::TransactionDB::Open(options, locking, PathOf("live"), &db));
+  Prepare(db, control);
+  ExpectAbort();
+  delete db;
+  return false;
+}
+
 // In the control the transaction commits before the database is opened again.
 bool PreparedWalAborts(bool control) {
   rocksdb::Options options;
@@ -325,12 +348,7 @@ bool PreparedWalAborts(bool control) {
   options.max_total_wal_size = 1000;
   rocksdb::TransactionDB* db = nullptr;
   Check(rocksdb::TransactionDB::Open(options, {}, PathOf("live"), &db));
-  rocksdb::Transaction* const transaction = db->BeginTransaction({});
-  Check(transaction->SetName("pending"));
-  Check(transaction->Put("other", "1"));
-  Check(transaction->Prepare());
-  if (control) Check(transaction->Commit());
-  delete transaction;
+  Prepare(db, control);
   delete db;
   Check(rocksdb::TransactionDB::Open(options, {}, PathOf("live"), &db));
   rocksdb::ColumnFamilyHandle* second = nullptr;  // The limit on WALs holds only with several families.
@@ -357,6 +375,7 @@ int main(int count, char** arguments) {
       {"import-of-range-aborts", [](bool control) { return ImportIgnoresRanges(control, /*is_alone=*/true); }},
       {"small-buffer-aborts", SmallBufferAborts},
       {"prepared-wal-aborts", PreparedWalAborts},
+      {"prepared-close-aborts", PreparedCloseAborts},
       {"ingestion-is-hidden", IngestionIsHidden},
       {"compaction-disorders-keys", CompactionDisordersKeys}};
   if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
