@@ -83,6 +83,13 @@ class Checks(unittest.TestCase):
         moments: Moments = [("", full), ("prepare", full | prepared), ("drop s1.f", prepared), ("rollback", {}), ("write", later)]
         self.assertIn("is restored without a command drop", self.restore({"s1.": moments}, full | later))
 
+    def test_a_lost_ingestion_is_named_although_an_older_state_is_nearer(self) -> None:
+        self.begin()
+        merged, later = "row: default:s1.a", {"row: default:s1.b": "v"}
+        full = {f"row: default:s1.k{i}": "v" for i in range(5)}
+        moments: Moments = [("", full), ("write", full | {merged: "v"}), ("ingest", {}), ("write", later | {merged: "m"})]
+        self.assertIn("is restored without a command ingest", self.restore({"s1.": moments}, full | later | {merged: "v,m"}))
+
     def test_a_backup_without_a_wal_owes_no_order(self) -> None:
         self.begin(saves_wal=False)
         self.assertEqual(self.restore(self.back_up_a_new_family(), HALF), "")

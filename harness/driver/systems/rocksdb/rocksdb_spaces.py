@@ -64,6 +64,9 @@ def how_torn(moments: Moments, found: Content) -> tuple[str, list[str]]:
     states = [state for _, state in moments]
     distances = [distance_of(state, found) for state in states]
     guesses = [(first_lacked(states, i, found), i) for i, distance in enumerate(distances) if distance == min(distances)]
+    # The restore has come at least as far as its newest value, even if it lacks so much that an older state is nearer.
+    reached = max((next((i for i, state in enumerate(states) if state.get(key) == found[key]), 0) for key in found), default=0)
+    guesses.append((first_lacked(states, reached, found), reached))
     # Writes are so frequent that one of them often fits by chance.
     lacked, near = min(guesses, key=lambda guess: guess[0] == len(states) or moments[guess[0]][0].startswith("write"))
     details = ["compared with the nearest of its states:", *lines_about(states[near], found)]
