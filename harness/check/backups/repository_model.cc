@@ -68,7 +68,8 @@ void RepositoryModel::NoteNewName(const std::string& name) {
   std::set<uint32_t> candidates(nameless_.begin(), nameless_.end());
   if (const std::optional<Backup> older = TakeLast(name, &unlisted_)) {
     // A later backup may have used the name again, and failed.
-    candidates.erase(candidates.begin(), candidates.insert(older->period).first);
+    candidates.erase(candidates.begin(), candidates.lower_bound(older->period));
+    candidates.insert(older->period);
     Insert({.number = older->number, .name = name, .candidates = candidates}, *candidates.rbegin());
   } else if (const std::optional<Backup> failed = TakeLast("", &backups_)) {
     Insert({.number = failed->number, .name = name, .candidates = candidates}, failed->period);
