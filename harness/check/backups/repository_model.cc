@@ -12,102 +12,127 @@ namespace {
 
 constexpr size_t kListBytesShown = 1'000;
 
-std::optional<RepositoryModel::Backup> TakeLast(const std::string& name,
-                                                std::vector<RepositoryModel::Backup>* backups) {
-  const auto last = std::ranges::find(backups->rbegin(), backups->rend(), name, &RepositoryModel::Backup::name);
-  if (last == backups->rend()) return std::nullopt;
-  RepositoryModel::Backup taken = std::move(*last);
-  backups->erase(std::next(last).base());
-  return taken;
-}
-
 }  // namespace
 
 void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::string& name) {
   const bool has_succeeded = !name.empty();
+  const size_t run = runs_.size();
+  // A name that no backup has printed may move on: it is a link to the newest backup, or is used again after a failure.
+  for (auto& [text, other] : names_) {
+    const size_t oldest = *other.runs.begin();
+    if (other.is_gone || runs_[oldest].backup.name == text) continue;
+    for (size_t later = oldest; later <= run; ++later) other.runs.insert(later);
+    other.is_identified = false;
+  }
   if (has_succeeded) {
-    std::erase_if(backups_, [&name](const Backup& older) { return older.name == name; });
+    if (names_.contains(name)) {
+      Run& replaced = runs_[*names_.at(name).runs.begin()];
+      replaced.gone_after = replaced.gone_after.value_or(expiries_.size());
+    }
+    names_[name] = {.runs = {run}, .is_identified = true};
     latest_from_ = period;
     is_latest_known_ = true;
-  } else {
-    nameless_.insert(period);
   }
-  is_abandoned_[period] = false;
-  backups_.push_back({.number = number,
-                      .period = period,
-                      .name = name,
-                      .has_succeeded = has_succeeded,
-                      .is_promised = has_succeeded,
-                      .is_second = has_succeeded && !backups_.empty() && backups_.back().period == period});
+  const bool is_second =
+      has_succeeded && run > 0 && runs_.back().backup.period == period && runs_.back().backup.name != name;
+  runs_.push_back(
+      {.backup =
+           {.number = number, .period = period, .name = name, .has_succeeded = has_succeeded, .is_second = is_second},
+       .is_named = has_succeeded});
 }
 
-void RepositoryModel::OnExpiry(uint32_t keep) {
-  if (is_abandoned_.empty()) return;
-  expiries_.push_back({.keep = keep, .newest = is_abandoned_.rbegin()->first});
-  Apply(expiries_.back());
+void RepositoryModel::NoteListed(const std::string& text) {
+  const auto [entry, is_new] = names_.try_emplace(text);
+  Name& name = entry->second;
+  if (!is_new && !name.is_gone) return;
+  const size_t oldest = is_new ? 0 : *name.runs.begin();
+  const bool is_printed = !is_new && runs_[oldest].backup.name == text;
+  const bool is_second_name = std::ranges::all_of(runs_, &Run::is_named);
+  // It is the name of a failed backup, or a second name such as that of a weekly copy.
+  for (size_t run = oldest; run < runs_.size(); ++run) {
+    if (!runs_[run].is_named || (!is_printed && (is_second_name || run >= runs_listed_))) name.runs.insert(run);
+  }
+  name.is_identified = is_new && name.runs.size() == 1 && *name.runs.begin() >= runs_listed_;
 }
 
-// A failed backup may be complete all the same, so it counts until a list has shown otherwise. Of two that were made at
-// once, either may be the newer one.
-void RepositoryModel::Apply(const Expiry& expiry) {
-  const auto end = std::ranges::upper_bound(backups_, expiry.newest, {}, &Backup::period);
-  if (end - backups_.begin() <= expiry.keep) return;
-  const uint32_t newest_gone = (end - expiry.keep - 1)->period;
-  for (Backup& backup : backups_) backup.is_promised = backup.is_promised && backup.period > newest_gone;
+void RepositoryModel::NoteMissingRuns() {
+  for (size_t run = 0; run < runs_listed_; ++run) {
+    if (!runs_[run].gone_after && !MayBeThere(run)) runs_[run].gone_after = expiries_.size();
+  }
 }
 
-// The expiries since that period may have counted the backup among those that they keep.
-void RepositoryModel::Insert(Backup backup, uint32_t period) {
-  backup.period = period;
-  backup.is_abandoned = is_abandoned_.at(period);
-  backups_.insert(std::ranges::upper_bound(backups_, period, {}, &Backup::period), std::move(backup));
-  for (const Expiry& expiry : expiries_) Apply(expiry);
+bool RepositoryModel::MayBeThere(size_t run) const {
+  return std::ranges::any_of(
+      names_, [run](const auto& name) { return !name.second.is_gone && name.second.runs.contains(run); });
 }
 
-void RepositoryModel::NoteNewName(const std::string& name) {
-  std::set<uint32_t> candidates(nameless_.begin(), nameless_.end());
-  if (const std::optional<Backup> older = TakeLast(name, &unlisted_)) {
-    // A later backup may have used the name again, and failed.
-    candidates.erase(candidates.begin(), candidates.lower_bound(older->period));
-    candidates.insert(older->period);
-    Insert({.number = older->number, .name = name, .candidates = candidates}, *candidates.rbegin());
-  } else if (const std::optional<Backup> failed = TakeLast("", &backups_)) {
-    Insert({.number = failed->number, .name = name, .candidates = candidates}, failed->period);
-    if (candidates.size() == 1) OnIdentified(name, failed->period);
-  } else if (const std::optional<Backup> late = TakeLast("", &unlisted_)) {
-    // It may also be a second name of a backup that has succeeded since the last list, such as its weekly copy.
-    for (const Backup& fresh : backups_) {
-      if (!fresh.is_offered) candidates.insert(fresh.period);
+// A failed backup may be complete all the same, and a script may make room before it begins. So it counts in the
+// expiries up to the list that lacks it, but it is no reason to have no backup at all. Of two that were made at once,
+// either may be the newer one.
+bool RepositoryModel::IsPromised(size_t run) const {
+  const auto newer_ones = [&](size_t end, size_t expiry) {
+    size_t count = 0;
+    for (size_t other = 0; other < end; ++other) {
+      const Run& one = runs_[other];
+      if (other == run || one.backup.period < runs_[run].backup.period) continue;
+      if (!one.gone_after || expiry < *one.gone_after || (!one.backup.has_succeeded && MayBeThere(other))) ++count;
     }
-    Insert({.number = late->number, .name = name, .candidates = candidates}, late->period);
+    return count;
+  };
+  if (!has_latest_ && newer_ones(runs_.size(), expiries_.size()) == 0) return true;
+  for (size_t i = 0; i < expiries_.size(); ++i) {
+    if (run < expiries_[i].runs && newer_ones(expiries_[i].runs, i) >= expiries_[i].keep) return false;
   }
+  return true;
+}
+
+RepositoryModel::Backup RepositoryModel::BackupOf(const std::string& text, const Name& name) const {
+  const size_t newest = *name.runs.rbegin();
+  Backup backup = runs_[newest].backup;
+  backup.has_succeeded = name.is_identified && backup.name == text;
+  backup.is_promised = backup.has_succeeded && IsPromised(newest);
+  backup.is_second &= backup.has_succeeded;
+  backup.name = text;
+  if (name.is_identified) return backup;
+  for (const size_t run : name.runs) backup.candidates.insert(runs_[run].backup.period);
+  return backup;
 }
 
 void RepositoryModel::OnIdentified(const std::string& name, uint32_t period) {
-  std::optional<Backup> backup = TakeLast(name, &backups_);
-  if (!backup) return;
-  if (const auto failed = nameless_.find(period); failed != nameless_.end()) nameless_.erase(failed);
-  backup->candidates.clear();
-  Insert(*std::move(backup), period);
+  Name& entry = names_.at(name);
+  const auto run = std::ranges::find(entry.runs, period, [this](size_t one) { return runs_[one].backup.period; });
+  if (run == entry.runs.end()) return;
+  runs_[*run].is_named = true;
+  entry.runs = Runs{*run};
+  entry.is_identified = true;
+  NoteMissingRuns();
 }
 
 std::optional<Violation> RepositoryModel::OnList(const std::vector<std::string>& names) {
-  for (auto name = names.rbegin(); name != names.rend(); ++name) {
-    if (!name->empty() && std::ranges::count(backups_, *name, &Backup::name) == 0) NoteNewName(*name);
+  for (const std::string& text : names) {
+    if (!text.empty() && !runs_.empty()) NoteListed(text);
   }
-  std::optional<Violation> lost;
-  for (Backup& backup : backups_) {
-    backup.is_offered = !backup.name.empty() && std::ranges::find(names, backup.name) != names.end();
-    if (backup.is_offered) continue;
-    unlisted_.push_back(backup);
-    if (!backup.is_promised) continue;
-    lost =
-        Violation("backup.not-offered", {{"snapshot", backup.number}, {"name", history::ReadableText(backup.name)}},
-                  {"the list has " +
-                   (names.empty() ? "nothing" : history::ReadableText(absl::StrJoin(names, ", "), kListBytesShown))});
+  runs_listed_ = runs_.size();
+  for (auto& [text, name] : names_) {
+    const bool was_offered = std::exchange(name.is_offered, std::ranges::find(names, text) != names.end());
+    name.is_gone = !name.is_offered;
+    const bool is_certain = name.is_offered && name.is_identified;
+    for (const size_t run : name.runs) {
+      runs_[run].is_named |= is_certain;
+      // A name that goes before a restore has told which backup it is may have been any of them until now.
+      if (is_certain || (was_offered && name.is_gone && !runs_[run].is_named)) runs_[run].gone_after.reset();
+    }
   }
-  std::erase_if(backups_, [](const Backup& backup) { return !backup.is_offered; });
-  return lost;
+  NoteMissingRuns();
+  std::optional<Backup> lost;
+  for (const auto& [text, name] : names_) {
+    const Backup backup = BackupOf(text, name);
+    if (name.is_gone && backup.is_promised && (!lost || lost->number < backup.number)) lost = backup;
+  }
+  if (!lost) return std::nullopt;
+  return Violation("backup.not-offered", {{"snapshot", lost->number}, {"name", history::ReadableText(lost->name)}},
+                   {"the list has " +
+                    (names.empty() ? "nothing" : history::ReadableText(absl::StrJoin(names, ", "), kListBytesShown))});
 }
 
 void RepositoryModel::OnArchived(uint32_t period) {
@@ -117,16 +142,20 @@ void RepositoryModel::OnArchived(uint32_t period) {
 }
 
 void RepositoryModel::OnFork(uint32_t period) {
-  for (Backup& backup : backups_) backup.is_abandoned |= backup.period > period;
-  for (auto& [made, is_abandoned] : is_abandoned_) is_abandoned |= made > period;
+  for (Run& run : runs_) run.backup.is_abandoned |= run.backup.period > period;
   std::erase_if(marks_, [period](const Mark& mark) { return mark.period > period; });
   OnUnseenChanges();
 }
 
 std::vector<RepositoryModel::Backup> RepositoryModel::Restorable() const {
   std::vector<Backup> restorable;
-  std::ranges::copy_if(backups_, std::back_inserter(restorable),
-                       [](const Backup& backup) { return backup.is_promised || backup.is_offered; });
+  const bool has_failure = std::ranges::any_of(runs_, [](const Run& run) { return !run.backup.has_succeeded; });
+  for (const auto& [text, name] : names_) {
+    if (name.is_gone || (!has_failure && runs_[*name.runs.begin()].backup.name != text)) continue;
+    Backup backup = BackupOf(text, name);
+    if (backup.is_promised || name.is_offered) restorable.push_back(std::move(backup));
+  }
+  std::ranges::stable_sort(restorable, {}, &Backup::number);
   return restorable;
 }
 
@@ -134,7 +163,7 @@ std::vector<RepositoryModel::Mark> RepositoryModel::Reachable() const {
   std::vector<Mark> reachable;
   if (is_on_older_timeline_) return reachable;
   std::ranges::copy_if(marks_, std::back_inserter(reachable), [this](const Mark& mark) {
-    return std::ranges::any_of(backups_, [&mark](const Backup& base) {
+    return std::ranges::any_of(Restorable(), [&mark](const Backup& base) {
       return base.is_promised && !base.is_abandoned && base.period < mark.period;
     });
   });
@@ -146,9 +175,10 @@ std::optional<uint32_t> RepositoryModel::LatestFrom() const {
 }
 
 bool RepositoryModel::IsNewestAbandoned(uint32_t period) const {
-  const auto newest = std::find_if(backups_.rbegin(), backups_.rend(),
-                                   [period](const Backup& one) { return one.period <= period && !one.name.empty(); });
-  return newest != backups_.rend() && newest->is_abandoned;
+  for (size_t run = runs_.size(); run-- > 0;) {
+    if (runs_[run].backup.period <= period && MayBeThere(run)) return runs_[run].backup.is_abandoned;
+  }
+  return false;
 }
 
 }  // namespace holdfast::check

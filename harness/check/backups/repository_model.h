@@ -26,14 +26,14 @@ class RepositoryModel {
   struct Backup {
     uint32_t number = 0;
     uint32_t period = 0;
-    std::string name = {};  // empty: it has failed, and the tool has not offered it
-    bool has_succeeded = false;
+    std::string name = {};
+    bool has_succeeded = false;  // under this name
     bool is_promised = false;
-    bool is_offered = false;    // by the last list
     bool is_abandoned = false;  // The history has forked before its end.
     bool is_second = false;     // It began during another backup, and has succeeded under a name of its own.
-    // A list may show a failed backup late, or a name again after a power loss has undone its expiry. The name then
-    // stands for the backup of one of these periods, and `period` is a guess until a restore has told which.
+    // A list may show a failed backup late, a second name of a backup, or a name again after a power loss has undone
+    // its expiry. The name then stands for the backup of one of these periods, and `number` and `period` are a guess
+    // until a restore has told which.
     std::set<uint32_t> candidates = {};
   };
   struct Mark {
@@ -41,14 +41,16 @@ class RepositoryModel {
     std::string time;
   };
 
-  // `has_archive`: restores replay the archived log.
-  explicit RepositoryModel(bool has_archive) : has_archive_(has_archive) {}
+  // `has_archive`: restores replay the archived log. `has_latest`: the latest state can be restored, which shows the
+  // loss of the last backup. Otherwise a list has to show it.
+  RepositoryModel(bool has_archive, bool has_latest) : has_archive_(has_archive), has_latest_(has_latest) {}
 
   // The name is empty if the command has failed. An older backup of the same name is replaced.
   void OnBackup(uint32_t number, uint32_t period, const std::string& name);
   // An expiry has begun that keeps at least so many of the newest backups. It may have failed.
-  void OnExpiry(uint32_t keep);
-  // Returns a violation if a promised backup is not among the names. A new name is that of a failed backup.
+  void OnExpiry(uint32_t keep) { expiries_.push_back({.keep = keep, .runs = runs_.size()}); }
+  // Returns a violation if a promised backup is not among the names. While a name has candidates, an expiry may have
+  // kept any of them, so the same list may be wrong after OnIdentified.
   std::optional<Violation> OnList(const std::vector<std::string>& names);
   // The backup of this name has restored to a moment of this period, which is one of its candidates.
   void OnIdentified(const std::string& name, uint32_t period);
@@ -72,20 +74,37 @@ class RepositoryModel {
   bool IsNewestAbandoned(uint32_t period) const;
 
  private:
+  using Runs = std::set<size_t>;  // indexes into `runs_`
+
+  // A run of the backup command.
+  struct Run {
+    Backup backup;                          // Its name is the one that it has printed.
+    bool is_named = false;                  // It has printed a name, or a listed one has been found to be its.
+    std::optional<size_t> gone_after = {};  // It was replaced, or missing from a list, after so many expiries.
+  };
+  struct Name {
+    Runs runs;  // It stands for one of them.
+    bool is_identified = false;
+    bool is_offered = false;  // by the last list
+    bool is_gone = false;     // from the last list
+  };
   struct Expiry {
     uint32_t keep = 0;
-    uint32_t newest = 0;  // the period of the last backup before it
+    size_t runs = 0;  // how many came before it
   };
 
-  void Apply(const Expiry& expiry);
-  void NoteNewName(const std::string& name);
-  void Insert(Backup backup, uint32_t period);
+  void NoteListed(const std::string& text);
+  void NoteMissingRuns();
+  // Returns whether a name that is not gone may stand for the run.
+  bool MayBeThere(size_t run) const;
+  bool IsPromised(size_t run) const;
+  Backup BackupOf(const std::string& text, const Name& name) const;
 
   bool has_archive_;
-  std::vector<Backup> backups_;            // those that may be in the repository, the oldest first
-  std::vector<Backup> unlisted_;           // those that a list has lacked
-  std::multiset<uint32_t> nameless_;       // the periods of the failed backups whose names are not known
-  std::map<uint32_t, bool> is_abandoned_;  // for the period of each backup
+  bool has_latest_;
+  std::vector<Run> runs_;
+  size_t runs_listed_ = 0;             // how many came before the last list
+  std::map<std::string, Name> names_;  // all that were ever printed or listed
   std::vector<Expiry> expiries_;
   std::vector<Mark> marks_;
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded

@@ -15,7 +15,7 @@ using testing::ElementsAre;
 
 // The backup "a" has expired, and "b" is left.
 RepositoryModel AfterExpiry() {
-  RepositoryModel model(/*has_archive=*/false);
+  RepositoryModel model(/*has_archive=*/false, /*has_latest=*/true);
   model.OnBackup(1, 1, "a");
   model.OnBackup(2, 2, "b");
   model.OnExpiry(1);
@@ -53,7 +53,7 @@ TEST(RepositoryModelTest, ARestoreTellsWhetherAFailedBackupHasUsedTheNameAgain) 
 TEST(RepositoryModelTest, AFailedBackupGetsTheNameThatIsNew) {
   RepositoryModel model = AfterExpiry();
   model.OnBackup(3, 4, "");
-  EXPECT_THAT(OwedAfterList({"a", "b", "c"}, &model), ElementsAre("a may be 1", "b is 2", "c is 4"));
+  EXPECT_THAT(OwedAfterList({"a", "b", "c"}, &model), ElementsAre("b is 2", "a may be 1 or 4", "c is 4"));
 }
 
 TEST(RepositoryModelTest, ABackupThatSucceedsUnderAnOldNameOwesItsOwnMoment) {
@@ -74,6 +74,43 @@ TEST(RepositoryModelTest, AFailedBackupThatIsListedLateHasToRestoreAndCountsInAn
   model.OnExpiry(2);
   EXPECT_TRUE(RepositoryModel(model).OnList({"d"}).has_value());
   EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("c may be 4 or 5", "d is 5"));
+}
+
+TEST(RepositoryModelTest, AGuessAboutANameDoesNotEndAnotherPromise) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 4, "");
+  EXPECT_THAT(OwedAfterList({"b"}, &model), ElementsAre("b is 2"));
+  model.OnExpiry(1);
+  EXPECT_THAT(OwedAfterList({"a"}, &model), ElementsAre("a may be 1 or 4"));
+  model.OnIdentified("a", 1);
+  EXPECT_TRUE(model.OnList({"a"}).has_value());
+}
+
+TEST(RepositoryModelTest, ASecondNameIsNotTakenForThatOfALaterFailedBackup) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 3, "c");
+  EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model), ElementsAre("b is 2", "c is 3"));
+  model.OnBackup(4, 4, "");
+  EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model),
+              ElementsAre("b is 2", "c is 3", "monthly may be 1 or 2 or 3 or 4"));
+}
+
+TEST(RepositoryModelTest, AllNamesOfAFailedBackupHaveToRestoreAndTheNextOneMayUseThemAgain) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 3, "");
+  EXPECT_THAT(OwedAfterList({"weekly", "c", "b"}, &model), ElementsAre("b is 2", "c is 3", "weekly is 3"));
+  model.OnBackup(4, 4, "");
+  EXPECT_THAT(OwedAfterList({"c", "b"}, &model), ElementsAre("b is 2", "c may be 3 or 4"));
+}
+
+TEST(RepositoryModelTest, TheLastBackupMayOnlyGoForOneThatIsOffered) {
+  RepositoryModel model(/*has_archive=*/false, /*has_latest=*/false);
+  model.OnBackup(1, 1, "a");
+  EXPECT_THAT(OwedAfterList({"a"}, &model), ElementsAre("a is 1"));
+  model.OnBackup(2, 2, "");
+  model.OnExpiry(1);
+  EXPECT_TRUE(RepositoryModel(model).OnList({}).has_value());
+  EXPECT_THAT(OwedAfterList({"b"}, &model), ElementsAre("b is 2"));
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   const bool may_be_missed = targets_.keeps_only_newest() && !drill.is_calm();
   const bool can_wait = !is_struck && done->outcome.command.succeeded && targets_.has_plain_restore() &&
                         drill.restore_fault() == Drill::NO_FAULT && !may_be_missed;
-  if (!can_wait || procedure_.keeps > 0) targets_.List();
+  targets_.List();
   if (can_wait) return;
   RestoreTargets::Options options{.step = step};
   options.step.mutable_drill()->clear_call();
@@ -119,12 +119,28 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
     if (backup.period == done->period) is_restored |= targets_.Restore(backup, options);
   }
   if (!is_restored || (is_struck && procedure_.archives)) RestoreLatest();
+  if (is_struck && !done->outcome.command.succeeded) CheckForReplacement(done->period);
   // A pair has no latest state, and what comes closest to it is the last backup that has succeeded.
   const std::vector<Backup> backups = model().Restorable();
   if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period &&
       !targets_.IsChecked(backups.back())) {
     targets_.Restore(backups.back(), {});
   }
+}
+
+void DrillSteps::MakeCalmBackup() {
+  plan::Step step;
+  step.mutable_drill()->set_is_calm(true);
+  MakeBackup(step);
+}
+
+// A script that names its backups after the day replaces the last one, and may fail when it has done so. The next
+// backup shows whether the name is used again. If it is not, the older backup is still owed.
+void DrillSteps::CheckForReplacement(uint32_t period) {
+  std::vector<Backup> backups = model().Restorable();
+  std::erase_if(backups, [](const Backup& one) { return !one.has_succeeded; });
+  if (!procedure_.is_recipe || backups.size() != 1 || backups[0].period == period) return;
+  if (targets_.IsReplaced(backups[0], period)) MakeCalmBackup();
 }
 
 // A command may write a file outside its repository anew in each run, such as the configuration of its tool. If a full
@@ -135,9 +151,7 @@ void DrillSteps::RepairHelperFiles(const Strike& strike) {
   const bool is_outside = strike.fault == Drill::FULL_DISK && !strike.operation;
   if (!is_outside || backups.empty() || targets_.keeps_only_newest() || procedure_.keeps > 0) return;
   if (!targets_.has_plain_restore() || !targets_.IsRefused(backups.back())) return;
-  plan::Step again;
-  again.mutable_drill()->set_is_calm(true);
-  MakeBackup(again);
+  MakeCalmBackup();
   if (!targets_.Restore(backups.back(), {})) return;
   record_->Remark(absl::StrCat("warning: after a full disk had cut ", strike.path,
                                ", the restore command failed until the backup command had run again; write that file "
@@ -244,7 +258,9 @@ void DrillSteps::Restore(const plan::Step& step) {
   bool is_right = false;
   if (drill.target() == Drill::NAME) {
     const Backup& backup = backups[step.salt() % backups.size()];
-    fork = backup.period - 1;
+    // The new timeline begins at the end of this backup, which may lie before that of one that ran beside it.
+    const bool is_alone = std::ranges::count(model().Restorable(), backup.period, &Backup::period) == 1;
+    fork = is_alone ? backup.period : backup.period - 1;
     is_right = targets_.Restore(backup, options);
   } else if (drill.target() == Drill::TIME) {
     fork = marks.back().period - 1;
@@ -274,6 +290,12 @@ void DrillSteps::RestoreLatest() {
 void DrillSteps::RestoreTheRest() {
   if (!targets_.IsListed()) targets_.List();
   if (!targets_.IsLatestChecked()) RestoreLatest();
+  if (procedure_.is_recipe && !procedure_.lists && !procedure_.restores_latest && record_->history().has_backup &&
+      model().Restorable().empty()) {
+    record_->Remark(
+        "warning: it is not tested whether an expiry keeps a failed backup instead of the last good one; that needs "
+        "`list` or the target \"latest\"");
+  }
   for (const RestoreTargets::Mark& mark : model().Reachable()) {
     if (!targets_.IsChecked(mark)) targets_.Restore(mark, {});
   }

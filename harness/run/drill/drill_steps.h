@@ -45,7 +45,9 @@ class DrillSteps {
                  std::vector<std::string> lines);
 
   void MakeBackup(const plan::Step& step);
+  void MakeCalmBackup();
   void RepairHelperFiles(const Strike& strike);
+  void CheckForReplacement(uint32_t period);
   void NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command);
   // Returns whether a fault has struck.
   bool Archive(const plan::Step& step);

@@ -134,6 +134,32 @@ TEST(RecipeDrillTest, PlansWithoutFaultsStillRestoreEveryKindOfTarget) {
   }
 }
 
+// Returns the codes of the findings of a backup and a second step.
+std::vector<std::string> CodesAfterBackup(Flaw flaw, plan::Drill::Action action, plan::Drill::Fault fault) {
+  plan::Plan plan;
+  plan.add_steps()->mutable_drill();
+  plan::Drill* drill = plan.add_steps()->mutable_drill();
+  drill->set_action(action);
+  drill->set_fault(fault);
+  ModelRecipe site(flaw, kWithArchive);
+  const Result result = RunDrill(plan, {}, &site);
+  EXPECT_EQ(result.verdict() == Result::PASS, result.violations().empty());
+  std::vector<std::string> codes;
+  for (const auto& violation : result.violations()) codes.push_back(violation.code());
+  return codes;
+}
+
+TEST(RecipeDrillTest, AFailedBackupMayReplaceTheLastOneOnlyIfAllHaveOneName) {
+  EXPECT_THAT(CodesAfterBackup(Flaw::kHasOneName, plan::Drill::BACKUP, plan::Drill::KILL), testing::IsEmpty());
+  EXPECT_THAT(CodesAfterBackup(Flaw::kKillOverwritesLastBackup, plan::Drill::BACKUP, plan::Drill::KILL),
+              testing::ElementsAre("backup.spoilt"));
+}
+
+TEST(RecipeDrillTest, TheBackupOnWhichWorkGoesOnIsNotAbandoned) {
+  EXPECT_THAT(CodesAfterBackup(Flaw::kRefusesReplayAfterRestore, plan::Drill::RESTORE_AND_GO_ON, plan::Drill::NO_FAULT),
+              testing::ElementsAre("restore.latest-is-wrong"));
+}
+
 plan::Drill::Call CallOf(const std::string& operation, const std::string& shape, uint64_t count,
                          bool is_short = false) {
   plan::Drill::Call call;

@@ -22,7 +22,7 @@ void RestoreTargets::OnOnlyNewestKept() {
 
 RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
   const Period& period = periods_.at(backup.period);
-  Case one{.key = {plan::Drill::NAME, backup.number},
+  Case one{.key = KeyOf(backup),
            .order = {.target = {plan::Drill::NAME, backup.number, backup.name},
                      .wanted = {.period = backup.period,
                                 .is_open = keeps_only_newest_,
@@ -44,6 +44,12 @@ bool RestoreTargets::IsRefused(const Backup& backup) {
   Case one = CaseOf(backup);
   one.may_keep_failing = true;
   return procedure_.restores_names && !Check(std::move(one), {}) && !record_->has_stopped();
+}
+
+bool RestoreTargets::IsReplaced(const Backup& backup, uint32_t period) {
+  Case one = CaseOf(backup);
+  one.order.candidates = {period};
+  return procedure_.restores_names && Check(std::move(one), {}) && !IsChecked(backup);
 }
 
 bool RestoreTargets::Restore(const Mark& mark, const Options& options) {
@@ -76,9 +82,9 @@ void RestoreTargets::SaveRestoresWith(check::RestoreMemory* memory) {
 
 // A log that a command fetches may be harmed on the server, where no change is seen.
 std::optional<std::string> RestoreTargets::NameInMemory(const Key& key) const {
-  if (memory_ == nullptr || key.first == plan::Drill::TIME) return std::nullopt;
-  if (key.first == plan::Drill::NAME) {
-    return key.second <= remembered_from_.backups ? std::optional(absl::StrCat(key.second)) : std::nullopt;
+  if (memory_ == nullptr || key.target == plan::Drill::TIME || !key.other_name.empty()) return std::nullopt;
+  if (key.target == plan::Drill::NAME) {
+    return key.number <= remembered_from_.backups ? std::optional(absl::StrCat(key.number)) : std::nullopt;
   }
   const auto is_new = [this](const Backup& backup) { return backup.number > remembered_from_.backups; };
   const auto since = events_.begin() + static_cast<std::ptrdiff_t>(remembered_from_.events);
@@ -109,7 +115,8 @@ std::optional<RestoreCheck::Attempt> RestoreTargets::Run(const Case& one) {
   const std::vector<check::FileChange> changes = name ? record_->site().Changes() : std::vector<check::FileChange>();
   absl::StatusOr<RestoreCheck::Attempt> attempt = restores_.Run(one.order);
   if (!record_->Note(attempt.status())) return std::nullopt;
-  if (name && attempt->is_right() && attempt->restored.read) memory_->Add(*name, changes, *attempt->restored.read);
+  const bool is_as_wanted = attempt->is_right() && attempt->period == one.order.wanted.period;
+  if (name && is_as_wanted && attempt->restored.read) memory_->Add(*name, changes, *attempt->restored.read);
   return *std::move(attempt);
 }
 
@@ -126,8 +133,7 @@ void RestoreTargets::NoteExpiry(const plan::Drill& drill, const CommandRun& expi
 bool RestoreTargets::Check(Case one, const Options& options) {
   const plan::Drill& drill = options.step.drill();
   const bool is_asked_for = drill.action() != plan::Drill::BACKUP || drill.restore_fault() != plan::Drill::NO_FAULT;
-  const bool is_identified = one.order.candidates.empty();
-  if (!is_asked_for && is_identified && one.key.first == plan::Drill::NAME && Recall(one.key)) return true;
+  if (!is_asked_for && one.key.target == plan::Drill::NAME && Recall(one.key)) return true;
   if (checked_.contains(one.key)) one.events_before = checked_.at(one.key).events;
   for (size_t i = one.events_before; i < events_.size(); ++i) one.order.disturbances.push_back(events_[i].situation);
   one.order.step = options.step;
@@ -161,8 +167,8 @@ bool RestoreTargets::Check(Case one, const Options& options) {
   }
   restores_.Count(one.order, *attempt, one.circumstances);
   if (attempt->is_right()) {
-    checked_[one.key] = Now();
-    if (!is_identified) model_.OnIdentified(one.order.target.text, attempt->period);
+    if (attempt->period == one.order.wanted.period) checked_[one.key] = Now();
+    if (one.backup && !one.backup->candidates.empty()) model_.OnIdentified(one.backup->name, attempt->period);
     return true;
   }
   check::Violation violation = ViolationOf(one, *attempt);
@@ -198,13 +204,13 @@ check::Violation RestoreTargets::ViolationOf(const Case& one, const RestoreCheck
   if (one.backup && one.backup->has_succeeded && events_.back().period == one.backup->period) {
     return Explained("backup.hides-failure", facts, inner);
   }
-  if (one.key.first == plan::Drill::LATEST && lacking > 0) {
+  if (one.key.target == plan::Drill::LATEST && lacking > 0) {
     facts.emplace_back("count", lacking);
     return {"restore.latest-lacks-commits", facts, inner.evidence};
   }
   facts.emplace_back("message", command.succeeded ? inner.summary : "the restore command fails: " + command.complaint);
   if (!one.backup) {
-    return Explained(one.key.first == plan::Drill::TIME ? "restore.time-is-wrong" : "restore.latest-is-wrong", facts,
+    return Explained(one.key.target == plan::Drill::TIME ? "restore.time-is-wrong" : "restore.latest-is-wrong", facts,
                      inner);
   }
   facts.emplace_back("name", history::ReadableText(one.backup->name));
@@ -216,22 +222,28 @@ void RestoreTargets::List() {
   const absl::StatusOr<CommandRun> list = record_->site().List();
   if (!record_->Note(list.status())) return;
   record_->Log(list->ending);
+  bool is_right = JudgeList(*list);
+  for (const Backup& backup : model_.Restorable()) {
+    if (is_right && !backup.candidates.empty() && Restore(backup, {})) is_right = JudgeList(*list);
+  }
+  listed_ = Now();
+}
+
+bool RestoreTargets::JudgeList(const CommandRun& list) {
   check::Facts facts = FactsSince(listed_.events);
   std::optional<check::Violation> violation;
-  if (!list->succeeded && record_->history().has_backup) {
-    facts.emplace_back("message", list->complaint);
-    violation = check::Violation("backup.list-fails", facts, {list->ending});
+  if (!list.succeeded && record_->history().has_backup) {
+    facts.emplace_back("message", list.complaint);
+    violation = check::Violation("backup.list-fails", facts, {list.ending});
   } else if (const std::optional<check::Violation> lost =
-                 model_.OnList(list->succeeded ? list->lines : std::vector<std::string>())) {
+                 model_.OnList(list.succeeded ? list.lines : std::vector<std::string>())) {
     facts.insert(facts.end(), lost->facts.begin(), lost->facts.end());
     violation = check::Violation(lost->code, facts, lost->evidence);
   }
-  if (violation && listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
-  if (violation) Blame(*std::move(violation), listed_.events);
-  listed_ = Now();
-  for (const Backup& backup : model_.Restorable()) {
-    if (!backup.candidates.empty()) Restore(backup, {});
-  }
+  if (!violation) return true;
+  if (listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
+  Blame(*std::move(violation), listed_.events);
+  return false;
 }
 
 check::Facts RestoreTargets::FactsSince(size_t events_before) const {

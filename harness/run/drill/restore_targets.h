@@ -29,7 +29,10 @@ class RestoreTargets {
 
   // The record outlives the object.
   explicit RestoreTargets(DrillRecord* record)
-      : record_(record), procedure_(record->site().Procedure()), model_(procedure_.archives), restores_(record) {}
+      : record_(record),
+        procedure_(record->site().Procedure()),
+        model_(procedure_.archives, procedure_.restores_latest),
+        restores_(record) {}
 
   check::RepositoryModel& model() { return model_; }
 
@@ -60,6 +63,9 @@ class RestoreTargets {
   // Restores the backup, and returns whether the command keeps failing, which is no finding here. A single failure is
   // one.
   bool IsRefused(const Backup& backup);
+  // Restores the backup, and returns whether the failed one of that period has come back instead, which is no finding
+  // here. The backup is then still to be checked.
+  bool IsReplaced(const Backup& backup, uint32_t period);
   // Lists the backups, if the recipe can.
   // A name that may stand for several backups, or has come late, is restored at once.
   void List();
@@ -70,7 +76,7 @@ class RestoreTargets {
   bool RecallLatest();
 
   // These return whether that was right after the last event and the last backup.
-  bool IsChecked(const Backup& backup) const { return IsKeyChecked({plan::Drill::NAME, backup.number}); }
+  bool IsChecked(const Backup& backup) const { return IsKeyChecked(KeyOf(backup)); }
   bool IsChecked(const Mark& mark) const { return IsKeyChecked({plan::Drill::TIME, mark.period}); }
   bool IsLatestChecked() const { return IsKeyChecked({plan::Drill::LATEST, model_.LatestFrom().value_or(0)}); }
   bool IsListed() const { return listed_ == Now(); }
@@ -78,7 +84,12 @@ class RestoreTargets {
   bool has_plain_restore() const { return restores_.has_plain_restore(); }
 
  private:
-  using Key = std::pair<plan::Drill::Target, uint32_t>;  // with the number of a backup, or else a period
+  struct Key {
+    plan::Drill::Target target = plan::Drill::NAME;
+    uint32_t number = 0;          // of a backup, or else of a period
+    std::string other_name = {};  // a name that the backup has not printed
+    auto operator<=>(const Key&) const = default;
+  };
   struct Moment {
     size_t events = 0;
     uint32_t backups = 0;
@@ -99,6 +110,9 @@ class RestoreTargets {
     bool may_keep_failing = false;
   };
 
+  static Key KeyOf(const Backup& backup) {
+    return {plan::Drill::NAME, backup.number, backup.has_succeeded ? "" : backup.name};
+  }
   Moment Now() const { return {events_.size(), record_->backups()}; }
   bool IsKeyChecked(const Key& key) const { return checked_.contains(key) && checked_.at(key) == Now(); }
   Case CaseOf(const Backup& backup) const;
@@ -108,6 +122,8 @@ class RestoreTargets {
   // Returns the name under which the memory has the target, or nullopt if it can't have it.
   std::optional<std::string> NameInMemory(const Key& key) const;
   bool Recall(const Key& key);
+  // Returns whether the list is right.
+  bool JudgeList(const CommandRun& list);
   void NoteExpiry(const plan::Drill& drill, const CommandRun& expiry);
   check::Violation ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
   // Returns the facts of the last event, if there are more events than so many.

@@ -56,6 +56,9 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
     kPrintsNoName,
     kBreaksUnderDdl,
     kKillBreaksList,
+    kRefusesReplayAfterRestore,
+    kKillOverwritesLastBackup,
+    kHasOneName,  // A killed backup has replaced the last one too, as any other does. That is right.
   };
   ModelRecipe(Flaw flaw, plan::BackupProcedure procedure) : flaw_(flaw), procedure_(procedure) {}
 
@@ -111,6 +114,8 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
                                         : one.is_listed || flaw_ == Flaw::kLatestTakesCutBackups;
     });
     if (base == stored_.rend() || !base->is_whole) return Restored{.command = {.complaint = "the file is cut"}};
+    if (has_gone_on_ && flaw_ == Flaw::kRefusesReplayAfterRestore && target.kind != Drill::NAME) return Restored{};
+    has_gone_on_ |= server == Server::kSuccessor;
     int moment = base->moment;
     if (target.kind != Drill::NAME && procedure_.archives) moment = std::max(moment, archived_);
     if (target.kind == Drill::TIME && flaw_ != Flaw::kIgnoresTime) moment = std::stoi(target.text);
@@ -184,6 +189,13 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   }
 
   void Backup(uint32_t number, Drill::Fault fault, CommandRun* command) {
+    const bool overwrites =
+        flaw_ == Flaw::kHasOneName || (fault == Drill::KILL && flaw_ == Flaw::kKillOverwritesLastBackup);
+    if (overwrites && !stored_.empty()) {
+      stored_.back().moment = present_;
+      command->lines = {stored_.back().name};
+      return;
+    }
     const bool is_spoilt = (fault == Drill::POWER_AFTER && flaw_ == Flaw::kNoSync) ||
                            (fault == Drill::CHANGES && flaw_ == Flaw::kBreaksUnderDdl);
     const bool is_whole = command->succeeded && !is_spoilt;
@@ -211,6 +223,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   std::vector<ModelFiles> states_;
   size_t state_ = 0;
   bool has_pid_file_ = false;
+  bool has_gone_on_ = false;
 };
 
 }  // namespace holdfast::run
