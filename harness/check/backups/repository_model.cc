@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -24,7 +25,10 @@ void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::stri
     for (size_t later = oldest; later <= run; ++later) other.runs.insert(later);
     other.is_identified = false;
   }
+  has_failure_ |= !has_succeeded;
   if (has_succeeded) {
+    reuses_names_ |= std::ranges::any_of(
+        runs_, [&](const Run& other) { return other.backup.name == name && other.backup.period < period; });
     if (names_.contains(name)) {
       Run& replaced = runs_[*names_.at(name).runs.begin()];
       replaced.gone_after = replaced.gone_after.value_or(expiries_.size());
@@ -47,7 +51,7 @@ void RepositoryModel::NoteListed(const std::string& text) {
   if (!is_new && !name.is_gone) return;
   const size_t oldest = is_new ? 0 : *name.runs.begin();
   const bool is_printed = !is_new && runs_[oldest].backup.name == text;
-  const bool is_second_name = std::ranges::all_of(runs_, &Run::is_named);
+  const bool is_second_name = std::ranges::all_of(std::span(runs_).subspan(runs_listed_), &Run::is_named);
   // It is the name of a failed backup, or a second name such as that of a weekly copy.
   for (size_t run = oldest; run < runs_.size(); ++run) {
     if (!runs_[run].is_named || (!is_printed && (is_second_name || run >= runs_listed_))) name.runs.insert(run);
@@ -93,6 +97,12 @@ RepositoryModel::Backup RepositoryModel::BackupOf(const std::string& text, const
   backup.is_promised = backup.has_succeeded && IsPromised(newest);
   backup.is_second &= backup.has_succeeded;
   backup.name = text;
+  for (const Run& run : runs_) {
+    const Backup& other = run.backup;
+    if (backup.has_succeeded ? !other.has_succeeded && other.period > backup.period : other.period < backup.period) {
+      backup.substitutes.insert(other.period);
+    }
+  }
   if (name.is_identified) return backup;
   for (const size_t run : name.runs) backup.candidates.insert(runs_[run].backup.period);
   return backup;
@@ -149,9 +159,8 @@ void RepositoryModel::OnFork(uint32_t period) {
 
 std::vector<RepositoryModel::Backup> RepositoryModel::Restorable() const {
   std::vector<Backup> restorable;
-  const bool has_failure = std::ranges::any_of(runs_, [](const Run& run) { return !run.backup.has_succeeded; });
   for (const auto& [text, name] : names_) {
-    if (name.is_gone || (!has_failure && runs_[*name.runs.begin()].backup.name != text)) continue;
+    if (name.is_gone || (!has_failure_ && runs_[*name.runs.begin()].backup.name != text)) continue;
     Backup backup = BackupOf(text, name);
     if (backup.is_promised || name.is_offered) restorable.push_back(std::move(backup));
   }

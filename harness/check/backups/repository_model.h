@@ -35,6 +35,9 @@ class RepositoryModel {
     // its expiry. The name then stands for the backup of one of these periods, and `number` and `period` are a guess
     // until a restore has told which.
     std::set<uint32_t> candidates = {};
+    // A script that uses its names again may fail when it has replaced this backup, or has moved an older one to this
+    // name. The backups of these periods are right too, but only for such a script.
+    std::set<uint32_t> substitutes = {};
   };
   struct Mark {
     uint32_t period = 0;
@@ -47,6 +50,8 @@ class RepositoryModel {
 
   // The name is empty if the command has failed. An older backup of the same name is replaced.
   void OnBackup(uint32_t number, uint32_t period, const std::string& name);
+  // A backup has met an error or a power loss, whatever its command has said.
+  void OnFailureInBackup() { has_failure_ = true; }
   // An expiry has begun that keeps at least so many of the newest backups. It may have failed.
   void OnExpiry(uint32_t keep) { expiries_.push_back({.keep = keep, .runs = runs_.size()}); }
   // Returns a violation if a promised backup is not among the names. While a name has candidates, an expiry may have
@@ -72,6 +77,9 @@ class RepositoryModel {
   std::optional<uint32_t> LatestFrom() const;
   // Returns whether the newest backup up to this period is abandoned. No replay leads from it to the present.
   bool IsNewestAbandoned(uint32_t period) const;
+  // Returns whether a backup has printed the name of an earlier one.
+  bool reuses_names() const { return reuses_names_; }
+  bool has_last_backup_succeeded() const { return !runs_.empty() && runs_.back().backup.has_succeeded; }
 
  private:
   using Runs = std::set<size_t>;  // indexes into `runs_`
@@ -110,6 +118,8 @@ class RepositoryModel {
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded
   bool is_latest_known_ = true;
   bool is_on_older_timeline_ = false;
+  bool has_failure_ = false;
+  bool reuses_names_ = false;
 };
 
 }  // namespace holdfast::check

@@ -73,7 +73,7 @@ TEST(RepositoryModelTest, AFailedBackupThatIsListedLateHasToRestoreAndCountsInAn
   model.OnBackup(4, 5, "d");
   model.OnExpiry(2);
   EXPECT_TRUE(RepositoryModel(model).OnList({"d"}).has_value());
-  EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("c may be 4 or 5", "d is 5"));
+  EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("c may be 1 or 2 or 4 or 5", "d is 5"));
 }
 
 TEST(RepositoryModelTest, AGuessAboutANameDoesNotEndAnotherPromise) {
@@ -93,6 +93,27 @@ TEST(RepositoryModelTest, ASecondNameIsNotTakenForThatOfALaterFailedBackup) {
   model.OnBackup(4, 4, "");
   EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model),
               ElementsAre("b is 2", "c is 3", "monthly may be 1 or 2 or 3 or 4"));
+}
+
+TEST(RepositoryModelTest, ASecondNameHasToRestoreAfterAFailureThatTheCommandHasHidden) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 3, "c");
+  model.OnFailureInBackup();
+  EXPECT_THAT(OwedAfterList({"b", "c", "weekly"}, &model),
+              ElementsAre("b is 2", "c is 3", "weekly may be 1 or 2 or 3"));
+}
+
+TEST(RepositoryModelTest, AFailedBackupMayHaveMovedTheLastOneAsideAndReplacedIt) {
+  RepositoryModel model(/*has_archive=*/false, /*has_latest=*/true);
+  model.OnBackup(1, 1, "current");
+  EXPECT_THAT(OwedAfterList({"current"}, &model), ElementsAre("current is 1"));
+  model.OnBackup(2, 2, "");
+  ASSERT_THAT(OwedAfterList({"current", "previous"}, &model), ElementsAre("current is 1", "previous is 2"));
+  EXPECT_THAT(model.Restorable()[0].substitutes, ElementsAre(2));
+  EXPECT_THAT(model.Restorable()[1].substitutes, ElementsAre(1));
+  EXPECT_FALSE(model.reuses_names());
+  model.OnBackup(3, 3, "current");
+  EXPECT_TRUE(model.reuses_names());
 }
 
 TEST(RepositoryModelTest, AllNamesOfAFailedBackupHaveToRestoreAndTheNextOneMayUseThemAgain) {

@@ -100,6 +100,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (beside && drill.fault() == Drill::EXPIRY) model().OnExpiry(std::max(drill.keep(), 1U));
   if (procedure_.keeps > 0) model().OnExpiry(procedure_.keeps);
   const bool is_struck = NoteFault(drill, *done);
+  if (is_struck && !plan::StandsStill(drill.fault())) model().OnFailureInBackup();
   // If the next step repeats this fault, the restore waits for it, and then shows the harm of both.
   const auto& steps = record_->plan().steps();
   const bool comes_again = std::cmp_less(step_, steps.size()) &&
@@ -119,7 +120,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
     if (backup.period == done->period) is_restored |= targets_.Restore(backup, options);
   }
   if (!is_restored || (is_struck && procedure_.archives)) RestoreLatest();
-  if (is_struck && !done->outcome.command.succeeded) CheckForReplacement(done->period);
+  if (is_struck && !done->outcome.command.succeeded) RestoreOnlyBackup(done->period);
   // A pair has no latest state, and what comes closest to it is the last backup that has succeeded.
   const std::vector<Backup> backups = model().Restorable();
   if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period &&
@@ -134,13 +135,22 @@ void DrillSteps::MakeCalmBackup() {
   MakeBackup(step);
 }
 
-// A script that names its backups after the day replaces the last one, and may fail when it has done so. The next
-// backup shows whether the name is used again. If it is not, the older backup is still owed.
-void DrillSteps::CheckForReplacement(uint32_t period) {
+// A script that has only one name writes over its backup, and the next run would repair what the failed one has spoilt.
+void DrillSteps::RestoreOnlyBackup(uint32_t failed_period) {
   std::vector<Backup> backups = model().Restorable();
   std::erase_if(backups, [](const Backup& one) { return !one.has_succeeded; });
-  if (!procedure_.is_recipe || backups.size() != 1 || backups[0].period == period) return;
-  if (targets_.IsReplaced(backups[0], period)) MakeCalmBackup();
+  if (procedure_.is_recipe && backups.size() == 1 && backups[0].period != failed_period)
+    targets_.Restore(backups[0], {});
+}
+
+// Further backups show whether the script uses its names again. It takes two, since a name that comes from the clock
+// may just have changed. One that fails shows nothing.
+void DrillSteps::SettleDoubt() {
+  for (int i = 0; i < 2 && targets_.has_doubt(); ++i) {
+    MakeCalmBackup();
+    if (!model().has_last_backup_succeeded()) return;
+  }
+  targets_.ReportDoubt();
 }
 
 // A command may write a file outside its repository anew in each run, such as the configuration of its tool. If a full
@@ -293,8 +303,8 @@ void DrillSteps::RestoreTheRest() {
   if (procedure_.is_recipe && !procedure_.lists && !procedure_.restores_latest && record_->history().has_backup &&
       model().Restorable().empty()) {
     record_->Remark(
-        "warning: it is not tested whether an expiry keeps a failed backup instead of the last good one; that needs "
-        "`list` or the target \"latest\"");
+        "warning: it is not tested whether a good backup is left after a failed one, where `keeps` or an expiry lets "
+        "the older ones go; that needs `list` or the target \"latest\"");
   }
   for (const RestoreTargets::Mark& mark : model().Reachable()) {
     if (!targets_.IsChecked(mark)) targets_.Restore(mark, {});
@@ -302,6 +312,7 @@ void DrillSteps::RestoreTheRest() {
   for (const Backup& backup : model().Restorable()) {
     if (!targets_.IsChecked(backup)) targets_.Restore(backup, {});
   }
+  SettleDoubt();
 }
 
 }  // namespace holdfast::run

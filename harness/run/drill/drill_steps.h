@@ -47,7 +47,8 @@ class DrillSteps {
   void MakeBackup(const plan::Step& step);
   void MakeCalmBackup();
   void RepairHelperFiles(const Strike& strike);
-  void CheckForReplacement(uint32_t period);
+  void RestoreOnlyBackup(uint32_t failed_period);
+  void SettleDoubt();
   void NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command);
   // Returns whether a fault has struck.
   bool Archive(const plan::Step& step);

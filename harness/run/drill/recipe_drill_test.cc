@@ -149,8 +149,10 @@ std::vector<std::string> CodesAfterBackup(Flaw flaw, plan::Drill::Action action,
   return codes;
 }
 
-TEST(RecipeDrillTest, AFailedBackupMayReplaceTheLastOneOnlyIfAllHaveOneName) {
-  EXPECT_THAT(CodesAfterBackup(Flaw::kHasOneName, plan::Drill::BACKUP, plan::Drill::KILL), testing::IsEmpty());
+TEST(RecipeDrillTest, AFailedBackupMayReplaceTheLastOneOnlyIfNamesAreUsedAgain) {
+  for (const Flaw flaw : {Flaw::kHasOneName, Flaw::kHasNameOfMinute, Flaw::kHasOneNameAndStaleLock}) {
+    EXPECT_THAT(CodesAfterBackup(flaw, plan::Drill::BACKUP, plan::Drill::KILL), testing::IsEmpty());
+  }
   EXPECT_THAT(CodesAfterBackup(Flaw::kKillOverwritesLastBackup, plan::Drill::BACKUP, plan::Drill::KILL),
               testing::ElementsAre("backup.spoilt"));
 }

@@ -1,5 +1,7 @@
 #include "harness/run/drill/restore_check.h"
 
+#include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <string>
@@ -62,10 +64,13 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Try(const Order& order, Dril
     state->begin()->second = {.text = "changed by the canary"};
   }
   if (state) attempt.comparison = record_->judge().Compare(order.wanted, *state);
-  for (const uint32_t period : order.candidates) {
+  std::vector<uint32_t> others(order.candidates.begin(), order.candidates.end());
+  std::ranges::set_difference(order.substitutes, order.candidates, std::back_inserter(others));
+  for (const uint32_t period : others) {
     if (!state || !attempt.comparison.violation) break;
     check::DrillJudge::Comparison other = record_->judge().Compare({.period = period}, *state);
     if (other.violation) continue;
+    if (!order.candidates.contains(period)) attempt.without_substitute = attempt.comparison;
     attempt.comparison = std::move(other);
     attempt.period = period;
   }

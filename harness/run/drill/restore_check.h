@@ -5,6 +5,8 @@
 #ifndef HARNESS_RUN_DRILL_RESTORE_CHECK_H_
 #define HARNESS_RUN_DRILL_RESTORE_CHECK_H_
 
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "harness/run/drill/drill_record.h"
@@ -18,8 +20,9 @@ class RestoreCheck {
   struct Order {
     DrillSite::Target target;
     check::DrillJudge::Wanted wanted;
-    std::set<uint32_t> candidates = {};  // The backup of any of these periods is right too.
-    plan::Step step = {};                // has the fault of the restore
+    std::set<uint32_t> candidates = {};   // The backup of any of these periods is right too.
+    std::set<uint32_t> substitutes = {};  // The same, but the attempt notes what is wrong if they are not allowed.
+    plan::Step step = {};                 // has the fault of the restore
     // These have happened to the target since it was last restored. The newest comes last.
     std::vector<Situation> disturbances = {};
     bool goes_on = false;   // The restored server becomes the original.
@@ -28,7 +31,8 @@ class RestoreCheck {
   struct Attempt {
     DrillSite::Restored restored;
     check::DrillJudge::Comparison comparison;
-    uint32_t period = 0;  // the wanted one, or the candidate that has come back
+    uint32_t period = 0;  // the wanted one, or the other one that has come back
+    std::optional<check::DrillJudge::Comparison> without_substitute = {};  // only if a substitute has come back
 
     bool has_all() const { return restored.state && !comparison.violation; }
     bool has_failed_under_fault() const { return restored.command.strike && !restored.command.succeeded; }

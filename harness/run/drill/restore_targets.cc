@@ -31,6 +31,7 @@ RestoreTargets::Case RestoreTargets::CaseOf(const Backup& backup) const {
            .events_before = period.events_before,
            .circumstances = {},
            .backup = backup};
+  if (procedure_.is_recipe) one.order.substitutes = backup.substitutes;
   if (period.is_under_load) one.circumstances.push_back(Situation::kUnderLoad);
   if (backup.number < record_->backups() && !keeps_only_newest_) one.circumstances.push_back(Situation::kOlderBackup);
   return one;
@@ -44,12 +45,6 @@ bool RestoreTargets::IsRefused(const Backup& backup) {
   Case one = CaseOf(backup);
   one.may_keep_failing = true;
   return procedure_.restores_names && !Check(std::move(one), {}) && !record_->has_stopped();
-}
-
-bool RestoreTargets::IsReplaced(const Backup& backup, uint32_t period) {
-  Case one = CaseOf(backup);
-  one.order.candidates = {period};
-  return procedure_.restores_names && Check(std::move(one), {}) && !IsChecked(backup);
 }
 
 bool RestoreTargets::Restore(const Mark& mark, const Options& options) {
@@ -117,6 +112,7 @@ std::optional<RestoreCheck::Attempt> RestoreTargets::Run(const Case& one) {
   if (!record_->Note(attempt.status())) return std::nullopt;
   const bool is_as_wanted = attempt->is_right() && attempt->period == one.order.wanted.period;
   if (name && is_as_wanted && attempt->restored.read) memory_->Add(*name, changes, *attempt->restored.read);
+  if (attempt->without_substitute) NoteSubstitute(one, *attempt);
   return *std::move(attempt);
 }
 
@@ -166,22 +162,44 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     return false;
   }
   restores_.Count(one.order, *attempt, one.circumstances);
-  if (attempt->is_right()) {
-    if (attempt->period == one.order.wanted.period) checked_[one.key] = Now();
-    if (one.backup && !one.backup->candidates.empty()) model_.OnIdentified(one.backup->name, attempt->period);
-    return true;
+  if (!attempt->is_right()) {
+    Blame(FindingOf(one, *attempt));
+    return false;
   }
-  check::Violation violation = ViolationOf(one, *attempt);
+  if (attempt->period == one.order.wanted.period || attempt->without_substitute) checked_[one.key] = Now();
+  if (one.backup && !one.backup->candidates.empty()) model_.OnIdentified(one.backup->name, attempt->period);
+  // The history would go on from another moment than the plan says.
+  return !options.goes_on || !attempt->without_substitute;
+}
+
+void RestoreTargets::NoteSubstitute(const Case& one, RestoreCheck::Attempt attempt) {
+  if (!attempt.is_right() || !attempt.without_substitute) return;
+  record_->Remark(
+      "warning: after a backup had failed, a name brought back the whole of another backup; that is right only for a "
+      "script that uses its names again");
+  if (doubt_) return;
+  attempt.comparison = *attempt.without_substitute;
+  const std::vector<Situation>& disturbances = one.order.disturbances;
+  doubt_ = Doubt{FindingOf(one, attempt), disturbances.empty() ? std::nullopt : std::optional(disturbances.back())};
+}
+
+void RestoreTargets::ReportDoubt() {
+  if (!doubt_ || model_.reuses_names() || record_->has_stopped()) return;
+  if (doubt_->disturbance) record_->CountRestore(*doubt_->disturbance, /*is_right=*/false);
+  record_->Report(doubt_->violation);
+}
+
+check::Violation RestoreTargets::FindingOf(const Case& one, const RestoreCheck::Attempt& attempt) const {
+  check::Violation violation = ViolationOf(one, attempt);
   if (!violation.differences.empty()) {
-    violation.facts.emplace_back("wrong_kinds", absl::StrJoin(attempt->comparison.wrong, ","));
+    violation.facts.emplace_back("wrong_kinds", absl::StrJoin(attempt.comparison.wrong, ","));
   }
-  const std::string& logged = attempt->restored.server_errors;
+  const std::string& logged = attempt.restored.server_errors;
   if (!logged.empty()) violation.facts.emplace_back("server_errors", logged);
   const Period& period = periods_.at(one.order.wanted.period);
   violation.evidence.insert(violation.evidence.end(), period.lines.begin(), period.lines.end());
-  violation.evidence.push_back(attempt->restored.command.ending);
-  Blame(std::move(violation), one.events_before);
-  return false;
+  violation.evidence.push_back(attempt.restored.command.ending);
+  return WithEventsSince(one.events_before, std::move(violation));
 }
 
 check::Violation RestoreTargets::ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const {
@@ -242,7 +260,7 @@ bool RestoreTargets::JudgeList(const CommandRun& list) {
   }
   if (!violation) return true;
   if (listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
-  Blame(*std::move(violation), listed_.events);
+  Blame(WithEventsSince(listed_.events, *std::move(violation)));
   return false;
 }
 
@@ -250,14 +268,18 @@ check::Facts RestoreTargets::FactsSince(size_t events_before) const {
   return events_before < events_.size() ? events_.back().facts : check::Facts();
 }
 
-void RestoreTargets::Blame(check::Violation violation, size_t events_before) {
-  if (!events_.empty() && events_.back().is_unpromised) return record_->Log("not promised: " + violation.summary);
+check::Violation RestoreTargets::WithEventsSince(size_t events_before, check::Violation violation) const {
   constexpr size_t kEventsShown = 3;
   for (size_t i = std::max(events_before + kEventsShown, events_.size()) - kEventsShown; i < events_.size(); ++i) {
     for (const std::string& line : events_[i].lines) {
       if (std::ranges::find(violation.evidence, line) == violation.evidence.end()) violation.evidence.push_back(line);
     }
   }
+  return violation;
+}
+
+void RestoreTargets::Blame(check::Violation violation) {
+  if (!events_.empty() && events_.back().is_unpromised) return record_->Log("not promised: " + violation.summary);
   record_->Report(std::move(violation));
 }
 

@@ -63,12 +63,14 @@ class RestoreTargets {
   // Restores the backup, and returns whether the command keeps failing, which is no finding here. A single failure is
   // one.
   bool IsRefused(const Backup& backup);
-  // Restores the backup, and returns whether the failed one of that period has come back instead, which is no finding
-  // here. The backup is then still to be checked.
-  bool IsReplaced(const Backup& backup, uint32_t period);
   // Lists the backups, if the recipe can.
   // A name that may stand for several backups, or has come late, is restored at once.
   void List();
+
+  // Returns whether a name has brought back a substitute, and no name has been used again so far.
+  bool has_doubt() const { return doubt_ && !model_.reuses_names(); }
+  // Reports that restore, if it is in doubt.
+  void ReportDoubt();
 
   // From now on, a target that is older than this moment is not restored if the memory knows the result. May be null.
   void SaveRestoresWith(check::RestoreMemory* memory);
@@ -110,6 +112,11 @@ class RestoreTargets {
     bool may_keep_failing = false;
   };
 
+  struct Doubt {
+    check::Violation violation;
+    std::optional<Situation> disturbance;
+  };
+
   static Key KeyOf(const Backup& backup) {
     return {plan::Drill::NAME, backup.number, backup.has_succeeded ? "" : backup.name};
   }
@@ -125,11 +132,15 @@ class RestoreTargets {
   // Returns whether the list is right.
   bool JudgeList(const CommandRun& list);
   void NoteExpiry(const plan::Drill& drill, const CommandRun& expiry);
+  void NoteSubstitute(const Case& one, RestoreCheck::Attempt attempt);
   check::Violation ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
+  // Returns that violation with all its evidence.
+  check::Violation FindingOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
   // Returns the facts of the last event, if there are more events than so many.
   check::Facts FactsSince(size_t events_before) const;
-  // Reports the violation with the events since, or only remarks on it after a power loss that was not promised.
-  void Blame(check::Violation violation, size_t events_before);
+  check::Violation WithEventsSince(size_t events_before, check::Violation violation) const;
+  // Reports the violation, or only remarks on it after a power loss that was not promised.
+  void Blame(check::Violation violation);
 
   DrillRecord* record_;
   plan::BackupProcedure procedure_;
@@ -139,6 +150,7 @@ class RestoreTargets {
   std::map<uint32_t, Period> periods_;
   std::map<Key, Moment> checked_;  // when it was last right
   Moment listed_;
+  std::optional<Doubt> doubt_;
   size_t latest_checked_ = 0;  // how many events there were when any latest state was last right
   bool keeps_only_newest_ = false;
   check::RestoreMemory* memory_ = nullptr;

@@ -36,6 +36,7 @@ class ModelFiles {
   int kept_ = 0;
   bool has_hole_ = false;
   bool is_list_broken_ = false;
+  bool is_locked_ = false;
 };
 
 class ModelRecipe final : public DrillSite, private ModelFiles {
@@ -58,7 +59,10 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
     kKillBreaksList,
     kRefusesReplayAfterRestore,
     kKillOverwritesLastBackup,
-    kHasOneName,  // A killed backup has replaced the last one too, as any other does. That is right.
+    // In these, a killed backup has replaced the last one too, as any other does. That is right.
+    kHasOneName,
+    kHasNameOfMinute,  // The minute changes after every second backup.
+    kHasOneNameAndStaleLock,
   };
   ModelRecipe(Flaw flaw, plan::BackupProcedure procedure) : flaw_(flaw), procedure_(procedure) {}
 
@@ -189,8 +193,14 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
   }
 
   void Backup(uint32_t number, Drill::Fault fault, CommandRun* command) {
-    const bool overwrites =
-        flaw_ == Flaw::kHasOneName || (fault == Drill::KILL && flaw_ == Flaw::kKillOverwritesLastBackup);
+    if (is_locked_) {
+      command->succeeded = false;
+      return;
+    }
+    is_locked_ = fault == Drill::KILL && flaw_ == Flaw::kHasOneNameAndStaleLock;
+    const bool overwrites = flaw_ == Flaw::kHasOneName || is_locked_ ||
+                            (flaw_ == Flaw::kHasNameOfMinute && number % 2 == 0) ||
+                            (fault == Drill::KILL && flaw_ == Flaw::kKillOverwritesLastBackup);
     if (overwrites && !stored_.empty()) {
       stored_.back().moment = present_;
       command->lines = {stored_.back().name};
