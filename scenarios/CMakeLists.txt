@@ -143,6 +143,7 @@ holdfast_command_test(recipes_litestream LABELS scenario server litestream
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
 holdfast_command_test(recipes_postgres LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")
+holdfast_command_test(recipes_schemes LABELS nightly sqlite TIMEOUT 3600 COMMAND ${here}/recipes/schemes_test.py ${holdfast})
 foreach(system etcd mariadb postgres)
   set(wrong ${recipes_test} wrong --system=${system})
   holdfast_command_test(recipes_wrong_${system} LABELS nightly ${system} backup-tools TIMEOUT 3600 COMMAND ${wrong})

@@ -217,6 +217,7 @@ class ChoiceSetRun {
     for (const uint32_t fault : result.drill().possible_faults())
       counted.possible.insert(static_cast<plan::Drill::Fault>(fault));
     counted.keeps_only_newest = result.drill().keeps_only_newest();
+    counted.takes_turns = result.drill().takes_turns();
     counted.failed_nights = options_.settings.use().failed_nights();
     std::set<std::string> places(progress_.places().begin(), progress_.places().end());
     Add(list_.EntriesAfter(counting, counted, &places));

@@ -18,34 +18,45 @@ constexpr size_t kListBytesShown = 1'000;
 void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::string& name) {
   const bool has_succeeded = !name.empty();
   const size_t run = runs_.size();
-  // A name that no backup has printed may move on: it is a link to the newest backup, or is used again after a failure.
-  for (auto& [text, other] : names_) {
-    const size_t oldest = *other.runs.begin();
-    if (other.is_gone || runs_[oldest].backup.name == text) continue;
-    for (size_t later = oldest; later <= run; ++later) other.runs.insert(later);
-    other.is_identified = false;
-  }
-  has_failure_ |= !has_succeeded;
-  if (has_succeeded) {
-    reuses_names_ |= std::ranges::any_of(
-        runs_, [&](const Run& other) { return other.backup.name == name && other.backup.period < period; });
-    if (names_.contains(name)) {
-      Run& replaced = runs_[*names_.at(name).runs.begin()];
-      replaced.gone_after = replaced.gone_after.value_or(expiries_.size());
-    }
-    names_[name] = {.runs = {run}, .is_identified = true};
-    latest_from_ = period;
-    is_latest_known_ = true;
-  }
+  const bool is_reused = has_succeeded && std::ranges::any_of(runs_, [&](const Run& other) {
+                           return other.backup.name == name && other.backup.period < period;
+                         });
+  reuses_names_ |= is_reused;
+  takes_turns_ |= is_reused && PrintedNames().back() != name;
   const bool is_second =
       has_succeeded && run > 0 && runs_.back().backup.period == period && runs_.back().backup.name != name;
   runs_.push_back(
       {.backup =
            {.number = number, .period = period, .name = name, .has_succeeded = has_succeeded, .is_second = is_second},
        .is_named = has_succeeded});
+  // A name that no backup has printed may move on: it is a link to the newest backup, or is used again after a failure.
+  for (auto& [text, other] : names_) {
+    if (!other.is_gone && runs_[*other.runs.begin()].backup.name != text) LetMoveOn(&other);
+  }
+  if (!has_succeeded) return;
+  if (names_.contains(name)) {
+    Run& replaced = runs_[*names_.at(name).runs.begin()];
+    replaced.gone_after = replaced.gone_after.value_or(expiries_.size());
+  }
+  names_[name] = {.runs = {run}, .is_identified = true};
+  latest_from_ = period;
+  is_latest_known_ = true;
 }
 
-void RepositoryModel::NoteListed(const std::string& text) {
+void RepositoryModel::OnExpiry(uint32_t keep) {
+  expiries_.push_back({.keep = keep, .runs = runs_.size()});
+  // A link to the oldest backup moves on.
+  for (auto& [text, name] : names_) {
+    if (!name.is_gone && BackupOf(text, name).is_alias) LetMoveOn(&name);
+  }
+}
+
+void RepositoryModel::LetMoveOn(Name* name) const {
+  for (size_t later = *name->runs.begin(); later < runs_.size(); ++later) name->runs.insert(later);
+  name->is_identified = false;
+}
+
+void RepositoryModel::NoteListed(const std::string& text, const Runs& renamed) {
   const auto [entry, is_new] = names_.try_emplace(text);
   Name& name = entry->second;
   if (!is_new && !name.is_gone) return;
@@ -56,6 +67,7 @@ void RepositoryModel::NoteListed(const std::string& text) {
   for (size_t run = oldest; run < runs_.size(); ++run) {
     if (!runs_[run].is_named || (!is_printed && (is_second_name || run >= runs_listed_))) name.runs.insert(run);
   }
+  if (!is_printed) name.runs.insert(renamed.begin(), renamed.end());
   name.is_identified = is_new && name.runs.size() == 1 && *name.runs.begin() >= runs_listed_;
 }
 
@@ -93,6 +105,7 @@ bool RepositoryModel::IsPromised(size_t run) const {
 RepositoryModel::Backup RepositoryModel::BackupOf(const std::string& text, const Name& name) const {
   const size_t newest = *name.runs.rbegin();
   Backup backup = runs_[newest].backup;
+  backup.is_alias = backup.has_succeeded && backup.name != text;
   backup.has_succeeded = name.is_identified && backup.name == text;
   backup.is_promised = backup.has_succeeded && IsPromised(newest);
   backup.is_second &= backup.has_succeeded;
@@ -110,17 +123,25 @@ RepositoryModel::Backup RepositoryModel::BackupOf(const std::string& text, const
 
 void RepositoryModel::OnIdentified(const std::string& name, uint32_t period) {
   Name& entry = names_.at(name);
-  const auto run = std::ranges::find(entry.runs, period, [this](size_t one) { return runs_[one].backup.period; });
-  if (run == entry.runs.end()) return;
-  runs_[*run].is_named = true;
-  entry.runs = Runs{*run};
+  const auto period_of = [](const Run& one) { return one.backup.period; };
+  // Two backups that overlap have one period, so a candidate goes first.
+  const auto candidate = std::ranges::find(entry.runs, period, [&](size_t one) { return period_of(runs_[one]); });
+  const size_t run = candidate != entry.runs.end()
+                         ? *candidate
+                         : static_cast<size_t>(std::ranges::find(runs_, period, period_of) - runs_.begin());
+  runs_.at(run).is_named = true;
+  entry.runs = Runs{run};
   entry.is_identified = true;
   NoteMissingRuns();
 }
 
 std::optional<Violation> RepositoryModel::OnList(const std::vector<std::string>& names) {
+  Runs renamed;
+  for (const auto& [text, name] : names_) {
+    if (std::ranges::count(names, text) == 0 && BackupOf(text, name).is_promised) renamed.insert(*name.runs.begin());
+  }
   for (const std::string& text : names) {
-    if (!text.empty() && !runs_.empty()) NoteListed(text);
+    if (!text.empty() && !runs_.empty()) NoteListed(text, renamed);
   }
   runs_listed_ = runs_.size();
   for (auto& [text, name] : names_) {
@@ -145,6 +166,22 @@ std::optional<Violation> RepositoryModel::OnList(const std::vector<std::string>&
                     (names.empty() ? "nothing" : history::ReadableText(absl::StrJoin(names, ", "), kListBytesShown))});
 }
 
+bool RepositoryModel::MayLostBackupsBeRenamed() const {
+  return std::ranges::all_of(names_, [this](const auto& entry) {
+    const auto& [text, name] = entry;
+    const Backup backup = BackupOf(text, name);
+    return !name.is_gone || !backup.is_promised || (!backup.substitutes.empty() && MayBeThere(*name.runs.begin()));
+  });
+}
+
+std::vector<std::string> RepositoryModel::PrintedNames() const {
+  std::vector<std::string> names;
+  for (const Run& run : runs_) {
+    if (run.backup.has_succeeded) names.push_back(run.backup.name);
+  }
+  return names;
+}
+
 void RepositoryModel::OnArchived(uint32_t period) {
   if (!has_archive_ || latest_from_ == 0) return;
   latest_from_ = period;
@@ -160,11 +197,17 @@ void RepositoryModel::OnFork(uint32_t period) {
 std::vector<RepositoryModel::Backup> RepositoryModel::Restorable() const {
   std::vector<Backup> restorable;
   for (const auto& [text, name] : names_) {
-    if (name.is_gone || (!has_failure_ && runs_[*name.runs.begin()].backup.name != text)) continue;
+    if (name.is_gone) continue;
     Backup backup = BackupOf(text, name);
     if (backup.is_promised || name.is_offered) restorable.push_back(std::move(backup));
   }
-  std::ranges::stable_sort(restorable, {}, &Backup::number);
+  std::ranges::stable_sort(restorable, {}, [](const Backup& one) { return std::pair(one.number, one.is_alias); });
+  return restorable;
+}
+
+std::vector<RepositoryModel::Backup> RepositoryModel::RestorableWithoutAliases() const {
+  std::vector<Backup> restorable = Restorable();
+  std::erase_if(restorable, [](const Backup& one) { return one.is_alias; });
   return restorable;
 }
 

@@ -31,6 +31,7 @@ class RepositoryModel {
     bool is_promised = false;
     bool is_abandoned = false;  // The history has forked before its end.
     bool is_second = false;     // It began during another backup, and has succeeded under a name of its own.
+    bool is_alias = false;      // It has succeeded under another name.
     // A list may show a failed backup late, a second name of a backup, or a name again after a power loss has undone
     // its expiry. The name then stands for the backup of one of these periods, and `number` and `period` are a guess
     // until a restore has told which.
@@ -50,14 +51,13 @@ class RepositoryModel {
 
   // The name is empty if the command has failed. An older backup of the same name is replaced.
   void OnBackup(uint32_t number, uint32_t period, const std::string& name);
-  // A backup has met an error or a power loss, whatever its command has said.
-  void OnFailureInBackup() { has_failure_ = true; }
   // An expiry has begun that keeps at least so many of the newest backups. It may have failed.
-  void OnExpiry(uint32_t keep) { expiries_.push_back({.keep = keep, .runs = runs_.size()}); }
+  void OnExpiry(uint32_t keep);
   // Returns a violation if a promised backup is not among the names. While a name has candidates, an expiry may have
   // kept any of them, so the same list may be wrong after OnIdentified.
   std::optional<Violation> OnList(const std::vector<std::string>& names);
-  // The backup of this name has restored to a moment of this period, which is one of its candidates.
+  // The backup of this name has restored to a moment of this period, which is one of its candidates or
+  // substitutes.
   void OnIdentified(const std::string& name, uint32_t period);
   // The archive command has succeeded for all that came before the `earliest` moment of the period.
   void OnArchived(uint32_t period);
@@ -72,13 +72,20 @@ class RepositoryModel {
 
   // These return what has to restore, the oldest first.
   std::vector<Backup> Restorable() const;
+  std::vector<Backup> RestorableWithoutAliases() const;
   std::vector<Mark> Reachable() const;
   // Returns the period before whose `earliest` moment the latest state may not lie, or nullopt if nothing is owed.
   std::optional<uint32_t> LatestFrom() const;
   // Returns whether the newest backup up to this period is abandoned. No replay leads from it to the present.
   bool IsNewestAbandoned(uint32_t period) const;
+  // Returns whether each promised backup that the last list lacks may be offered under another name, which a failed
+  // backup has given it.
+  bool MayLostBackupsBeRenamed() const;
+  std::vector<std::string> PrintedNames() const;
   // Returns whether a backup has printed the name of an earlier one.
   bool reuses_names() const { return reuses_names_; }
+  // Returns whether another name was printed between the two, which a name from the clock would not do.
+  bool takes_turns() const { return takes_turns_; }
   bool has_last_backup_succeeded() const { return !runs_.empty() && runs_.back().backup.has_succeeded; }
 
  private:
@@ -101,7 +108,10 @@ class RepositoryModel {
     size_t runs = 0;  // how many came before it
   };
 
-  void NoteListed(const std::string& text);
+  // The name may stand for any later run from now on.
+  void LetMoveOn(Name* name) const;
+  // `renamed` are the promised runs whose own names the list lacks.
+  void NoteListed(const std::string& text, const Runs& renamed);
   void NoteMissingRuns();
   // Returns whether a name that is not gone may stand for the run.
   bool MayBeThere(size_t run) const;
@@ -118,8 +128,8 @@ class RepositoryModel {
   uint32_t latest_from_ = 0;  // 0: no backup has succeeded
   bool is_latest_known_ = true;
   bool is_on_older_timeline_ = false;
-  bool has_failure_ = false;
   bool reuses_names_ = false;
+  bool takes_turns_ = false;
 };
 
 }  // namespace holdfast::check

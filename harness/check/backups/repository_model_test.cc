@@ -89,18 +89,42 @@ TEST(RepositoryModelTest, AGuessAboutANameDoesNotEndAnotherPromise) {
 TEST(RepositoryModelTest, ASecondNameIsNotTakenForThatOfALaterFailedBackup) {
   RepositoryModel model = AfterExpiry();
   model.OnBackup(3, 3, "c");
-  EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model), ElementsAre("b is 2", "c is 3"));
+  EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model),
+              ElementsAre("b is 2", "c is 3", "monthly may be 1 or 2 or 3"));
   model.OnBackup(4, 4, "");
   EXPECT_THAT(OwedAfterList({"b", "c", "monthly"}, &model),
               ElementsAre("b is 2", "c is 3", "monthly may be 1 or 2 or 3 or 4"));
 }
 
-TEST(RepositoryModelTest, ASecondNameHasToRestoreAfterAFailureThatTheCommandHasHidden) {
+TEST(RepositoryModelTest, ASecondNameMayMoveOnInAnExpiry) {
   RepositoryModel model = AfterExpiry();
   model.OnBackup(3, 3, "c");
-  model.OnFailureInBackup();
-  EXPECT_THAT(OwedAfterList({"b", "c", "weekly"}, &model),
-              ElementsAre("b is 2", "c is 3", "weekly may be 1 or 2 or 3"));
+  EXPECT_FALSE(model.OnList({"b", "c", "oldest"}).has_value());
+  model.OnIdentified("oldest", 2);
+  EXPECT_THAT(model.RestorableWithoutAliases(), testing::SizeIs(2));
+  model.OnExpiry(1);
+  EXPECT_THAT(OwedAfterList({"c", "oldest"}, &model), ElementsAre("c is 3", "oldest may be 2 or 3"));
+}
+
+TEST(RepositoryModelTest, OnlyAFailedBackupMayRenameAnOlderOneAndARestoreHasToShowThat) {
+  for (const bool fails : {false, true}) {
+    for (const uint32_t period : {2, 3}) {
+      RepositoryModel model = AfterExpiry();
+      model.OnBackup(3, 3, fails ? "" : "c");
+      EXPECT_TRUE(model.OnList({"b.1", "c"}).has_value());
+      model.OnIdentified("c", 3);
+      model.OnIdentified("b.1", period);
+      EXPECT_EQ(model.MayLostBackupsBeRenamed(), fails && period == 2);
+    }
+  }
+}
+
+TEST(RepositoryModelTest, NamesFromAClockDoNotTakeTurns) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 3, "b");
+  EXPECT_FALSE(model.takes_turns());
+  model.OnBackup(4, 4, "a");
+  EXPECT_TRUE(model.takes_turns());
 }
 
 TEST(RepositoryModelTest, AFailedBackupMayHaveMovedTheLastOneAsideAndReplacedIt) {

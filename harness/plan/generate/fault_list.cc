@@ -25,6 +25,9 @@ constexpr uint64_t kLosesSome = 2;
 constexpr uint32_t kBackupsBeforeExpiry = 5;
 // With those of the history, these are more than scripts usually keep.
 constexpr size_t kBackupsForRotation = 10;
+// The history of a recipe outlasts a retention of a month.
+constexpr uint32_t kKeptBackupsMax = 31;
+constexpr uint32_t kRankOfSeries = 3;
 // With the first two backups, these make a week.
 constexpr size_t kOtherWeekdays = 5;
 constexpr uint32_t kUnreachedPace = 1'000'000;
@@ -236,13 +239,12 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
 
 // A script may do something else on each day of the week, and the next night would hide that. `nights` outlast its
 // retention, and are 0 without a stage.
-std::vector<Step> Rotation(size_t nights, bool expires) {
+std::vector<Step> Rotation(size_t nights) {
   std::vector<Step> steps;
   for (size_t made = 0; made < std::max(kBackupsForRotation, nights); ++made) {
     steps.push_back(CalmStep(Drill::BACKUP));
     if (nights > 0 && made < kOtherWeekdays) steps.push_back(CalmStep(Drill::RESTORE));
   }
-  if (expires) steps.emplace_back(CalmStep(Drill::EXPIRE)).mutable_drill()->set_keep(kBackupsForRotation);
   return steps;
 }
 
@@ -312,15 +314,19 @@ FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceS
       procedure.expires ? kBackupsBeforeExpiry : std::min(procedure.keeps + 1, kBackupsBeforeExpiry);
   for (uint32_t made = 2; made < backups; ++made) history_.push_back(CalmStep(Drill::BACKUP));
   if (procedure.expires) history_.push_back(CalmStep(Drill::EXPIRE));
+  late_part_ = static_cast<uint32_t>(history_.size());
+  if (!procedure.is_recipe || set != ChoiceSet::kFirst) return;
+  const size_t wanted = std::max<size_t>(kBackupsForRotation, std::min(procedure.keeps, kKeptBackupsMax)) + 2;
+  history_.insert(history_.end(), wanted - (procedure.expires ? 1 : std::max(backups, 2U)), CalmStep(Drill::BACKUP));
+  if (procedure.expires) history_.emplace_back(CalmStep(Drill::EXPIRE)).mutable_drill()->set_keep(kBackupsForRotation);
 }
 
 ListEntry FaultList::Counting(uint32_t first, uint32_t end) const {
-  ListEntry entry = EntryOf(first, 0, {history_.begin() + first, history_.begin() + end});
+  ListEntry entry =
+      EntryOf(first, first < late_part_ ? 0 : kRankOfSeries, {history_.begin() + first, history_.begin() + end});
   entry.set_counts(true);
   return entry;
 }
-
-bool FaultList::CountsLast(const ListEntry& counting) const { return counting.shared_steps() > 0; }
 
 std::vector<ListEntry> FaultList::FirstEntries() const {
   return {
@@ -331,8 +337,7 @@ std::vector<ListEntry> FaultList::FirstEntries() const {
           {LoadedBackup(64, Drill::AS_STORED, kNativeCommands), LoadedBackup(256, Drill::ASCENDING, kNativeCommands)})};
 }
 
-std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
-                                               std::set<std::string>* places) const {
+std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set<std::string>* places) const {
   // The archiver also works during backups, and the first backup has no older one to spoil. So the later steps go
   // first.
   std::vector<ListEntry> entries;
@@ -345,8 +350,11 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
     const bool is_counted_before = index >= first_part_ && !restores && drill.action() != Drill::EXPIRE;
     if (is_counted_before && drill.action() == Drill::ARCHIVE) continue;
     const bool is_first_set = set_ == ChoiceSet::kFirst;
-    const bool needs_each_fault =
-        met.emplace(drill.action(), drill.target()).second && (is_first_set || !is_counted_before);
+    const bool is_late = index >= late_part_;
+    const bool is_last_of_action = met.emplace(drill.action(), drill.target()).second;
+    const bool needs_each_fault = is_last_of_action && !is_late && (is_first_set || !is_counted_before);
+    // The same operations do more harm where they replace a backup.
+    const bool replaces = is_late && is_last_of_action && counted.takes_turns && drill.action() == Drill::BACKUP;
     std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
@@ -358,6 +366,7 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       const bool wants_each_file = !has_nights && (is_first_set || rule.is_often_overlooked);
       const size_t known_places = places->size();
       std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, wants_each_file, places);
+      if (replaces) kinds = rule.is_once ? MainKinds(rule, drill, all, calls) : all;
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked ||
                           (is_first_set ? !is_counted_before : places->size() > known_places);
       if (kinds.empty() && needs_each_fault && is_due) kinds = MainKinds(rule, drill, all, calls);
@@ -377,23 +386,32 @@ std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const 
       }
     }
   }
-  const bool is_through = counted.calls.contains(counting.shared_steps() + counting.steps_size() - 1);
-  if (CountsLast(counting) || !is_through) return entries;
+  return entries;
+}
+
+std::vector<ListEntry> FaultList::EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
+                                               std::set<std::string>* places) const {
+  std::vector<ListEntry> entries = Faults(counted, places);
+  const uint32_t end = counting.shared_steps() + counting.steps_size();
+  if (end == history_.size() || !counted.calls.contains(end - 1)) return entries;
+  if (end == late_part_) {
+    entries.push_back(Counting(late_part_, static_cast<uint32_t>(history_.size())));
+    return entries;
+  }
   std::ranges::copy_if(Situations(counted.possible), std::back_inserter(entries), [this](const ListEntry& entry) {
     return set_ == ChoiceSet::kFirst || entry.rank() <= kRankMaxOfFurtherSituations;
   });
   if (set_ == ChoiceSet::kFirst) std::ranges::move(Series(counted), std::back_inserter(entries));
-  entries.push_back(Counting(first_part_, static_cast<uint32_t>(history_.size())));
+  entries.push_back(Counting(first_part_, late_part_));
   return entries;
 }
 
 std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
   std::vector<ListEntry> entries;
   const std::vector<Drill::Call>& calls = counted.calls.at(1);
-  const uint32_t rank = counted.failed_nights > 0 ? 1 : counted.keeps_only_newest ? 2 : 3;
+  const uint32_t rank = counted.failed_nights > 0 ? 1 : counted.keeps_only_newest ? 2 : kRankOfSeries;
   // Good nights come before failed ones, which can't be judged if the script rests on some days.
-  if (counted.keeps_only_newest || procedure_.is_recipe)
-    entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights, procedure_.expires)));
+  if (counted.keeps_only_newest) entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights)));
   if ((counted.keeps_only_newest || procedure_.keeps > 0) && counted.possible.contains(Drill::KILL)) {
     const uint32_t failed = counted.failed_nights > 0 ? counted.failed_nights : kBackupsForRotation;
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
@@ -430,7 +448,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
     for (const uint64_t salt : {kLosesAll, kLosesData, kLosesSome}) {
       if (!has_action || !possible.contains(Drill::POWER_AFTER) || (!procedure_.is_durable && rank > 0)) break;
       const Step step = PowerLossAfter(action, salt);
-      const auto last = static_cast<uint32_t>(history_.size() - 1);
+      const uint32_t last = late_part_ - 1;
       entries.push_back(EntryOf(action == Drill::BACKUP    ? 1
                                 : action == Drill::ARCHIVE ? first_part_
                                                            : last,

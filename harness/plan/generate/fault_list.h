@@ -12,6 +12,9 @@
 // action, once at each operation that has new places, and at each new program. Its other new places get only the errors
 // that are often overlooked.
 //
+// A recipe may compress, copy or remove older backups only once it has several. So with the first set of choices its
+// history ends with *late* backups. They get entries only for new places, unless they take turns among names.
+//
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 
 #ifndef HARNESS_PLAN_GENERATE_FAULT_LIST_H_
@@ -42,6 +45,7 @@ struct CountedHistory {
   std::map<uint32_t, std::vector<Drill::Call>> calls;
   std::set<Drill::Fault> possible;  // on this machine and with these flags. NO_FAULT stands for forks of the history.
   bool keeps_only_newest = false;   // A pair keeps its backups in a place of its own, and may rotate them there.
+  bool takes_turns = false;         // among several names, so that a late backup replaces an older one
   uint32_t failed_nights = 0;       // Not 0: each backup is a night, and one entry lets so many fail in a row.
 };
 
@@ -58,14 +62,13 @@ class FaultList {
   // that have their entries already, and gets the new ones.
   std::vector<ListEntry> EntriesAfter(const ListEntry& counting, const CountedHistory& counted,
                                       std::set<std::string>* places) const;
-  // Returns whether no entry that counts comes after this one.
-  bool CountsLast(const ListEntry& counting) const;
 
   // Adds the steps of the entry to a plan that has none.
   void AddSteps(const ListEntry& entry, Plan* plan) const;
 
  private:
   ListEntry Counting(uint32_t first, uint32_t end) const;
+  std::vector<ListEntry> Faults(const CountedHistory& counted, std::set<std::string>* places) const;
   std::vector<ListEntry> Situations(const std::set<Drill::Fault>& possible) const;
   // Returns the entries for mistakes that only several backups in a row, good or failed, bring out.
   std::vector<ListEntry> Series(const CountedHistory& counted) const;
@@ -75,6 +78,7 @@ class FaultList {
   const ChoiceSet set_;
   std::vector<Step> history_;
   uint32_t first_part_ = 0;  // These steps are counted by themselves, so that faults can begin early.
+  uint32_t late_part_ = 0;   // The late backups of a recipe begin here.
 };
 
 // Returns sets of choices in which each value of each choice occurs. Those that are pinned have their value in all.

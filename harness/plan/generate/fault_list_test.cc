@@ -167,6 +167,30 @@ TEST(FaultListTest, TheArchiveFailsWhereNoBackupNeedsIt) {
               Contains(HasSubstr("RESTORE LATEST IO_ERROR at cp read wal/#, last")));
 }
 
+// Returns the entries of the late backups of a recipe, of which the seventh also runs xz.
+std::vector<std::string> LateEntries(bool takes_turns) {
+  const FaultList list({.is_recipe = true}, 2, ChoiceSet::kFirst);
+  std::set<std::string> places;
+  std::vector<ListEntry> entries = {list.FirstEntries().front()};
+  while (!entries.empty() && entries.back().counts()) {
+    const ListEntry counting = entries.back();
+    CountedHistory counted{.calls = {}, .possible = {Drill::FULL_DISK}, .takes_turns = takes_turns};
+    for (int i = 0; i < counting.steps_size(); ++i) counted.calls[counting.shared_steps() + i] = CallsOfDump();
+    if (counted.calls.contains(8)) counted.calls[8].push_back(Counted("xz", "append", "#.xz", 5));
+    entries = list.EntriesAfter(counting, counted, &places);
+  }
+  std::vector<std::string> names(entries.size());
+  std::ranges::transform(entries, names.begin(), EntryText);
+  return names;
+}
+
+TEST(FaultListTest, ALateBackupIsStruckWhereItDoesOtherWorkOrReplacesAnOlderOne) {
+  const char* const other_work = "step 9: BACKUP FULL_DISK at xz any-write #.xz, first; BACKUP";
+  EXPECT_THAT(LateEntries(/*takes_turns=*/false), ElementsAre(other_work));
+  EXPECT_THAT(LateEntries(/*takes_turns=*/true),
+              ElementsAre("step 14: BACKUP FULL_DISK at gzip any-write #.new, first; BACKUP", other_work));
+}
+
 TEST(FaultListTest, SamplesLieBetweenTheEnds) {
   std::set<std::string> places;
   EXPECT_THAT(WholeList({}, {Counted("a", "sync", "file", 100)}, &places, 5), Contains(HasSubstr("sync file, 75 %")));

@@ -18,6 +18,9 @@ void DrillSteps::RunUpTo(uint32_t steps) {
     const plan::Step& step = record_->plan().steps(static_cast<int>(step_));
     const bool is_last = record_->IsUnpromised(step.drill());
     if (is_last) RestoreTheRest();
+    if (step.drill().action() == Drill::BACKUP && std::exchange(has_fresh_fault_, false) && procedure_.is_recipe) {
+      RestoreUncheckedBackups();
+    }
     if (record_->has_stopped()) return;
     record_->counters()->set_steps(++step_);
     CarryOut(step);
@@ -66,6 +69,7 @@ std::optional<DrillRecord::Done> DrillSteps::Perform(const plan::Step& step) {
 bool DrillSteps::NoteFault(const Drill& drill, const DrillRecord::Done& done) {
   const std::optional<Strike>& strike = done.outcome.command.strike;
   if (!strike) return false;
+  has_fresh_fault_ = true;
   targets_.OnEvent({.situation = SituationOfFault(drill),
                     .facts = FactsOfStrike(*strike),
                     .lines = done.lines,
@@ -100,15 +104,16 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
   if (beside && drill.fault() == Drill::EXPIRY) model().OnExpiry(std::max(drill.keep(), 1U));
   if (procedure_.keeps > 0) model().OnExpiry(procedure_.keeps);
   const bool is_struck = NoteFault(drill, *done);
-  if (is_struck && !plan::StandsStill(drill.fault())) model().OnFailureInBackup();
   // If the next step repeats this fault, the restore waits for it, and then shows the harm of both.
   const auto& steps = record_->plan().steps();
   const bool comes_again = std::cmp_less(step_, steps.size()) &&
                            steps[static_cast<int>(step_)].SerializeAsString() == step.SerializeAsString();
   if (is_struck && !done->outcome.command.succeeded && comes_again && targets_.keeps_only_newest()) return;
   if (is_struck && !done->outcome.command.succeeded) RepairHelperFiles(*done->outcome.command.strike);
-  // A backup under load is restored at once if the next backup would replace it.
-  const bool may_be_missed = targets_.keeps_only_newest() && !drill.is_calm();
+  // A backup is restored at once if a later one may replace it. Of a pair, the list itself restores the calm ones.
+  const bool may_be_missed = procedure_.is_recipe
+                                 ? procedure_.keeps > 0 || model().reuses_names() || !procedure_.restores_names
+                                 : targets_.keeps_only_newest() && !drill.is_calm();
   const bool can_wait = !is_struck && done->outcome.command.succeeded && targets_.has_plain_restore() &&
                         drill.restore_fault() == Drill::NO_FAULT && !may_be_missed;
   targets_.List();
@@ -120,7 +125,6 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
     if (backup.period == done->period) is_restored |= targets_.Restore(backup, options);
   }
   if (!is_restored || (is_struck && procedure_.archives)) RestoreLatest();
-  if (is_struck && !done->outcome.command.succeeded) RestoreOnlyBackup(done->period);
   // A pair has no latest state, and what comes closest to it is the last backup that has succeeded.
   const std::vector<Backup> backups = model().Restorable();
   if (!is_restored && !procedure_.restores_latest && !backups.empty() && backups.back().period < done->period &&
@@ -133,14 +137,6 @@ void DrillSteps::MakeCalmBackup() {
   plan::Step step;
   step.mutable_drill()->set_is_calm(true);
   MakeBackup(step);
-}
-
-// A script that has only one name writes over its backup, and the next run would repair what the failed one has spoilt.
-void DrillSteps::RestoreOnlyBackup(uint32_t failed_period) {
-  std::vector<Backup> backups = model().Restorable();
-  std::erase_if(backups, [](const Backup& one) { return !one.has_succeeded; });
-  if (procedure_.is_recipe && backups.size() == 1 && backups[0].period != failed_period)
-    targets_.Restore(backups[0], {});
 }
 
 // Further backups show whether the script uses its names again. It takes two, since a name that comes from the clock
@@ -157,7 +153,7 @@ void DrillSteps::SettleDoubt() {
 // disk cuts that file, both commands say so, and no backup is lost: it is a warning if the older backups are right once
 // the command has run again. Where only some backups are kept, the new one would take the place of the one in doubt.
 void DrillSteps::RepairHelperFiles(const Strike& strike) {
-  const std::vector<Backup> backups = model().Restorable();
+  const std::vector<Backup> backups = model().RestorableWithoutAliases();
   const bool is_outside = strike.fault == Drill::FULL_DISK && !strike.operation;
   if (!is_outside || backups.empty() || targets_.keeps_only_newest() || procedure_.keeps > 0) return;
   if (!targets_.has_plain_restore() || !targets_.IsRefused(backups.back())) return;
@@ -171,7 +167,7 @@ void DrillSteps::RepairHelperFiles(const Strike& strike) {
 void DrillSteps::NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command) {
   if (!command.succeeded) return model().OnBackup(number, done.period, "");
   if (command.lines.empty()) return record_->Report({"backup.has-no-name", {{"snapshot", number}}, done.lines});
-  const std::vector<Backup> older = model().Restorable();
+  const std::vector<Backup> older = model().RestorableWithoutAliases();
   if (procedure_.is_recipe && older.size() == 1 && older[0].period < done.period &&
       older[0].name == command.lines.back()) {
     record_->Remark(
@@ -179,6 +175,7 @@ void DrillSteps::NoteBackup(uint32_t number, const DrillRecord::Done& done, cons
         "the day, then the choice among several backups is not tested");
   }
   model().OnBackup(number, done.period, command.lines.back());
+  record_->tally()->set_takes_turns(model().takes_turns());
   if (!done.outcome.is_elsewhere) return;
   targets_.OnOnlyNewestKept();
   record_->tally()->set_keeps_only_newest(true);
@@ -204,7 +201,7 @@ void DrillSteps::Expire(const plan::Step& step) {
   if (!done) return;
   const CommandRun& command = done->outcome.command;
   const uint32_t keep = std::max(step.drill().keep(), 1U);
-  has_expired_ |= command.succeeded && model().Restorable().size() > keep;
+  has_expired_ |= command.succeeded && model().RestorableWithoutAliases().size() > keep;
   model().OnExpiry(keep);
   if (command.succeeded || !command.strike) {
     NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep),
@@ -254,7 +251,7 @@ void DrillSteps::Restore(const plan::Step& step) {
   const RestoreTargets::Options options{.step = step, .goes_on = drill.action() == Drill::RESTORE_AND_GO_ON};
   // A new timeline takes its number from the archive.
   if (options.goes_on || drill.target() == Drill::LATEST) CompleteArchive();
-  std::vector<Backup> backups = model().Restorable();
+  std::vector<Backup> backups = model().RestorableWithoutAliases();
   std::erase_if(backups, [&](const Backup& one) { return options.goes_on && (one.is_abandoned || !one.is_promised); });
   const std::vector<RestoreTargets::Mark> marks = model().Reachable();
   const bool has_target = drill.target() == Drill::NAME   ? !backups.empty()
@@ -269,7 +266,7 @@ void DrillSteps::Restore(const plan::Step& step) {
   if (drill.target() == Drill::NAME) {
     const Backup& backup = backups[step.salt() % backups.size()];
     // The new timeline begins at the end of this backup, which may lie before that of one that ran beside it.
-    const bool is_alone = std::ranges::count(model().Restorable(), backup.period, &Backup::period) == 1;
+    const bool is_alone = std::ranges::count(model().RestorableWithoutAliases(), backup.period, &Backup::period) == 1;
     fork = is_alone ? backup.period : backup.period - 1;
     is_right = targets_.Restore(backup, options);
   } else if (drill.target() == Drill::TIME) {
@@ -297,9 +294,16 @@ void DrillSteps::RestoreLatest() {
   targets_.RestoreLatest({});
 }
 
-void DrillSteps::RestoreTheRest() {
+void DrillSteps::RestoreUncheckedBackups() {
   if (!targets_.IsListed()) targets_.List();
   if (!targets_.IsLatestChecked()) RestoreLatest();
+  for (const Backup& backup : model().Restorable()) {
+    if (!targets_.IsChecked(backup)) targets_.Restore(backup, {});
+  }
+}
+
+void DrillSteps::RestoreTheRest() {
+  RestoreUncheckedBackups();
   if (procedure_.is_recipe && !procedure_.lists && !procedure_.restores_latest && record_->history().has_backup &&
       model().Restorable().empty()) {
     record_->Remark(
@@ -308,9 +312,6 @@ void DrillSteps::RestoreTheRest() {
   }
   for (const RestoreTargets::Mark& mark : model().Reachable()) {
     if (!targets_.IsChecked(mark)) targets_.Restore(mark, {});
-  }
-  for (const Backup& backup : model().Restorable()) {
-    if (!targets_.IsChecked(backup)) targets_.Restore(backup, {});
   }
   SettleDoubt();
 }

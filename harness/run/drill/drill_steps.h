@@ -2,8 +2,9 @@
 //
 // The first backup is restored at once, so that a plain mistake is not blamed on a fault. The next backup may hide what
 // a fault has done to the repository. So the backups are listed right after each disturbance, and the targets that it
-// most likely hurts are restored. All others are restored when the plan ends. A fault that the procedure does not
-// promise to withstand comes after that; what it does is only counted.
+// most likely hurts are restored. A recipe's other backups are restored before the next backup, and all targets when
+// the plan ends. A fault that the procedure does not promise to withstand comes after that; what it does is only
+// counted.
 //
 // A copy of the object goes on from where the original stood. One thread.
 
@@ -47,7 +48,6 @@ class DrillSteps {
   void MakeBackup(const plan::Step& step);
   void MakeCalmBackup();
   void RepairHelperFiles(const Strike& strike);
-  void RestoreOnlyBackup(uint32_t failed_period);
   void SettleDoubt();
   void NoteBackup(uint32_t number, const DrillRecord::Done& done, const CommandRun& command);
   // Returns whether a fault has struck.
@@ -60,6 +60,7 @@ class DrillSteps {
   void Restore(const plan::Step& step);
   void CompleteArchive();
   void RestoreLatest();
+  void RestoreUncheckedBackups();
   void RestoreTheRest();
 
   check::RepositoryModel& model() { return targets_.model(); }
@@ -72,6 +73,7 @@ class DrillSteps {
   bool has_newer_timeline_ = false;     // than that image
   bool is_archived_ = false;            // The archive has all that was committed before the last period ended.
   bool has_ended_ = false;              // There is no original any more, or nothing is owed.
+  bool has_fresh_fault_ = false;        // One has struck since the last backup began.
   bool has_expired_ = false;            // An expiry has succeeded on more backups than it keeps.
 };
 

@@ -157,6 +157,16 @@ TEST(RecipeDrillTest, AFailedBackupMayReplaceTheLastOneOnlyIfNamesAreUsedAgain) 
               testing::ElementsAre("backup.spoilt"));
 }
 
+TEST(RecipeDrillTest, TheNextBackupDoesNotHideWhatAFaultHasDone) {
+  plan::Plan plan;
+  for (int i = 0; i < 4; ++i) plan.add_steps()->mutable_drill();
+  plan.mutable_steps(2)->mutable_drill()->set_fault(plan::Drill::KILL);
+  ModelRecipe site(Flaw::kKillSpoilsFirstBackupUntilNext, kOfDumps);
+  const Result result = RunDrill(plan, {}, &site);
+  ASSERT_EQ(result.violations_size(), 1);
+  EXPECT_EQ(result.violations(0).code(), "backup.spoilt");
+}
+
 TEST(RecipeDrillTest, TheBackupOnWhichWorkGoesOnIsNotAbandoned) {
   EXPECT_THAT(CodesAfterBackup(Flaw::kRefusesReplayAfterRestore, plan::Drill::RESTORE_AND_GO_ON, plan::Drill::NO_FAULT),
               testing::ElementsAre("restore.latest-is-wrong"));

@@ -166,7 +166,7 @@ bool RestoreTargets::Check(Case one, const Options& options) {
     Blame(FindingOf(one, *attempt));
     return false;
   }
-  if (attempt->period == one.order.wanted.period || attempt->without_substitute) checked_[one.key] = Now();
+  checked_[one.key] = Now();
   if (one.backup && !one.backup->candidates.empty()) model_.OnIdentified(one.backup->name, attempt->period);
   // The history would go on from another moment than the plan says.
   return !options.goes_on || !attempt->without_substitute;
@@ -176,17 +176,28 @@ void RestoreTargets::NoteSubstitute(const Case& one, RestoreCheck::Attempt attem
   if (!attempt.is_right() || !attempt.without_substitute) return;
   record_->Remark(
       "warning: after a backup had failed, a name brought back the whole of another backup; that is right only for a "
-      "script that uses its names again");
-  if (doubt_) return;
+      "script that uses its names again, or that gives an older backup a second name");
   attempt.comparison = *attempt.without_substitute;
   const std::vector<Situation>& disturbances = one.order.disturbances;
-  doubt_ = Doubt{FindingOf(one, attempt), disturbances.empty() ? std::nullopt : std::optional(disturbances.back())};
+  doubts_.push_back({FindingOf(one, attempt), disturbances.empty() ? std::nullopt : std::optional(disturbances.back()),
+                     one.order.target.text});
+}
+
+// A name such as "previous", which looks like none that a backup prints, is not that of the failed backup.
+const RestoreTargets::Doubt* RestoreTargets::OpenDoubt() const {
+  if (model_.reuses_names()) return nullptr;
+  const std::vector<std::string> printed = model_.PrintedNames();
+  const auto open = std::ranges::find_if(doubts_, [&printed](const Doubt& doubt) {
+    return doubt.name.empty() || std::ranges::count(printed, WithoutNumbers(doubt.name), WithoutNumbers) > 0;
+  });
+  return open == doubts_.end() ? nullptr : &*open;
 }
 
 void RestoreTargets::ReportDoubt() {
-  if (!doubt_ || model_.reuses_names() || record_->has_stopped()) return;
-  if (doubt_->disturbance) record_->CountRestore(*doubt_->disturbance, /*is_right=*/false);
-  record_->Report(doubt_->violation);
+  const Doubt* const doubt = OpenDoubt();
+  if (doubt == nullptr || record_->has_stopped()) return;
+  if (doubt->disturbance) record_->CountRestore(*doubt->disturbance, /*is_right=*/false);
+  record_->Report(doubt->violation);
 }
 
 check::Violation RestoreTargets::FindingOf(const Case& one, const RestoreCheck::Attempt& attempt) const {
@@ -259,8 +270,17 @@ bool RestoreTargets::JudgeList(const CommandRun& list) {
     violation = check::Violation(lost->code, facts, lost->evidence);
   }
   if (!violation) return true;
-  if (listed_.events < events_.size()) record_->CountRestore(events_.back().situation, /*is_right=*/false);
-  Blame(WithEventsSince(listed_.events, *std::move(violation)));
+  Doubt wrong{WithEventsSince(listed_.events, *std::move(violation)),
+              listed_.events < events_.size() ? std::optional(events_.back().situation) : std::nullopt};
+  if (list.succeeded && model_.MayLostBackupsBeRenamed()) {
+    record_->Remark(
+        "warning: after a backup had failed, an older one had lost its name; that is right only for a script that uses "
+        "its names again, and offers that backup under another one");
+    doubts_.push_back(std::move(wrong));
+    return true;
+  }
+  if (wrong.disturbance) record_->CountRestore(*wrong.disturbance, /*is_right=*/false);
+  Blame(std::move(wrong.violation));
   return false;
 }
 

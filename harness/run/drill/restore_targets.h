@@ -67,9 +67,10 @@ class RestoreTargets {
   // A name that may stand for several backups, or has come late, is restored at once.
   void List();
 
-  // Returns whether a name has brought back a substitute, and no name has been used again so far.
-  bool has_doubt() const { return doubt_ && !model_.reuses_names(); }
-  // Reports that restore, if it is in doubt.
+  // Returns whether a name has brought back a substitute or a backup has lost its name, and the names that were printed
+  // so far do not explain that.
+  bool has_doubt() const { return OpenDoubt() != nullptr; }
+  // Reports the first such doubt, if there is one.
   void ReportDoubt();
 
   // From now on, a target that is older than this moment is not restored if the memory knows the result. May be null.
@@ -89,7 +90,7 @@ class RestoreTargets {
   struct Key {
     plan::Drill::Target target = plan::Drill::NAME;
     uint32_t number = 0;          // of a backup, or else of a period
-    std::string other_name = {};  // a name that the backup has not printed
+    std::string other_name = {};  // in place of the number, if the backup has not printed this name
     auto operator<=>(const Key&) const = default;
   };
   struct Moment {
@@ -115,10 +116,11 @@ class RestoreTargets {
   struct Doubt {
     check::Violation violation;
     std::optional<Situation> disturbance;
+    std::string name = {};  // that has brought back a substitute
   };
 
   static Key KeyOf(const Backup& backup) {
-    return {plan::Drill::NAME, backup.number, backup.has_succeeded ? "" : backup.name};
+    return backup.has_succeeded ? Key{.number = backup.number} : Key{.other_name = backup.name};
   }
   Moment Now() const { return {events_.size(), record_->backups()}; }
   bool IsKeyChecked(const Key& key) const { return checked_.contains(key) && checked_.at(key) == Now(); }
@@ -133,6 +135,7 @@ class RestoreTargets {
   bool JudgeList(const CommandRun& list);
   void NoteExpiry(const plan::Drill& drill, const CommandRun& expiry);
   void NoteSubstitute(const Case& one, RestoreCheck::Attempt attempt);
+  const Doubt* OpenDoubt() const;
   check::Violation ViolationOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
   // Returns that violation with all its evidence.
   check::Violation FindingOf(const Case& one, const RestoreCheck::Attempt& attempt) const;
@@ -150,7 +153,7 @@ class RestoreTargets {
   std::map<uint32_t, Period> periods_;
   std::map<Key, Moment> checked_;  // when it was last right
   Moment listed_;
-  std::optional<Doubt> doubt_;
+  std::vector<Doubt> doubts_;
   size_t latest_checked_ = 0;  // how many events there were when any latest state was last right
   bool keeps_only_newest_ = false;
   check::RestoreMemory* memory_ = nullptr;

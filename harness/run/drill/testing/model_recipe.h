@@ -59,6 +59,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
     kKillBreaksList,
     kRefusesReplayAfterRestore,
     kKillOverwritesLastBackup,
+    kKillSpoilsFirstBackupUntilNext,
     // In these, a killed backup has replaced the last one too, as any other does. That is right.
     kHasOneName,
     kHasNameOfMinute,  // The minute changes after every second backup.
@@ -206,6 +207,7 @@ class ModelRecipe final : public DrillSite, private ModelFiles {
       command->lines = {stored_.back().name};
       return;
     }
+    if (flaw_ == Flaw::kKillSpoilsFirstBackupUntilNext && !stored_.empty()) stored_[0].is_whole = fault != Drill::KILL;
     const bool is_spoilt = (fault == Drill::POWER_AFTER && flaw_ == Flaw::kNoSync) ||
                            (fault == Drill::CHANGES && flaw_ == Flaw::kBreaksUnderDdl);
     const bool is_whole = command->succeeded && !is_spoilt;
