@@ -11,7 +11,7 @@ holdfast_library(holdfast_run SRCS ${sources}
 holdfast_library(holdfast_drill
   SRCS drill/drill.cc drill/drill_record.cc drill/drill_steps.cc drill/drill_tally.cc drill/masked_result.cc drill/restore_check.cc
        drill/restore_targets.cc drill/strike_text.cc
-  DEPS holdfast_run holdfast_drill_judge holdfast_secrets COLD)
+  DEPS holdfast_run holdfast_drill_judge holdfast_secrets ${HOLDFAST_RE2} COLD)
 holdfast_test(holdfast_drill_test SRCS drill/drill_test.cc drill/recipe_drill_test.cc DEPS holdfast_drill holdfast_generate)
 holdfast_test(holdfast_run_test SRCS ${tests} DEPS holdfast_campaign holdfast_run holdfast_sim)
 # Ten thousand plans on the test system without a flaw.

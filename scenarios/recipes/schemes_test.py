@@ -22,10 +22,10 @@ sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' '.backup .new'
 """
 RESTORE = """"$HOLDFAST_STOP"
 rm -f "$SQLITE_DATABASE"{,-wal,-shm,-journal}
-gzip -dcf <"${2:-.latest}" >"$SQLITE_DATABASE"
 """
 STORE = "mv .new $name\n"
 TAKE_TURNS = "name=db-$((n % 2))\n"
+KEEP_TWO = "ls -v | head -n -2 | xargs rm -f"
 IF_OLD = "old=db-$((n - 6))\n[ ! -e $old ] || "
 WITH_LATEST = 'targets: ["name", "latest"]'
 
@@ -35,6 +35,7 @@ class Scheme(NamedTuple):
     code: str = ""  # of the finding, if the scheme is wrong
     options: str = 'targets: "name"'
     expire: str = ""
+    read: str = 'gzip -dcf <"${2:-.latest}"'  # The restore takes the database from its output.
 
 
 SCHEMES = {
@@ -42,16 +43,23 @@ SCHEMES = {
     "link-is-removed-first": Scheme(STORE + "rm -f .latest; ln -s $name .latest", "restore.latest-is-wrong", WITH_LATEST),
     "link-stays-behind": Scheme(STORE + "ln -s $name .new-link; mv -T .new-link .latest || true",
                                 "restore.latest-lacks-commits", WITH_LATEST),
+    "link-rests-on-sunday": Scheme(STORE + "((n % 7 == 0)) || { ln -s $name .new-link; mv -T .new-link .latest; }",
+                                   "restore.latest-lacks-commits", WITH_LATEST),
     "link-to-previous": Scheme("[ ! -e db-$((n - 1)) ] || ln -sfn db-$((n - 1)) previous\n" + STORE),
     "old-data-under-new-name": Scheme("[ ! -e db-$((n - 1)) ] || ln db-$((n - 1)) $name\n" + STORE, "backup.offered-but-wrong"),
+    "old-data-under-new-id": Scheme('name=$(md5sum <<<$n | cut -c -12) old=$(ls | tail -n 1)\n[ -z "$old" ] || ln $old $name\n' + STORE,
+                                    "backup.offered-but-wrong"),
     "turns": Scheme(TAKE_TURNS + STORE),
     "turns-in-place": Scheme(TAKE_TURNS + "[ ! -e $name ] || : >$name\n" + STORE, "backup.spoilt"),
     "numbered-rotation": Scheme("name=db.0\n[ ! -e db.0 ] || for i in 1 0; do [ ! -e db.$i ] || mv db.$i db.$((i + 1)); done\n" + STORE),
     "removed-before-replaced": Scheme("name=db; rm -f db\n" + STORE, "backup.not-offered"),
     "old-ones-are-packed": Scheme(STORE + IF_OLD + "{ gzip <$old >.new; mv .new $old; }"),
     "packing-hides-failure": Scheme(STORE + IF_OLD + "{ gzip <$old >.new || true; mv .new $old; }", "backup.spoilt"),
+    "unpacking-hides-failure": Scheme(STORE + IF_OLD + "{ gzip <$old >.new; mv .new $old; }", "restore.hides-failure",
+                                      read='kind=$(head -c 2 $2); if [ "$kind" = SQ ]; then cat $2; else gzip -dc <$2 || true; fi'),
+    "keeps-two": Scheme(STORE + KEEP_TWO, options='targets: "name" keeps: 2'),
     "weekly-copy-is-cut": Scheme(STORE + "((n % 7)) || head -c 5000 $name >weekly", "backup.offered-but-wrong"),
-    "seventh-is-cut-and-expires": Scheme("((n % 7)) || truncate -s 5000 .new\n" + STORE + "ls -v | head -n -2 | xargs rm -f",
+    "seventh-is-cut-and-expires": Scheme("((n % 7)) || truncate -s 5000 .new\n" + STORE + KEEP_TWO,
                                          "restore.unreadable", 'targets: "name" keeps: 2'),
     "expiry-renames": Scheme(STORE, expire='for old in $(ls -v db-* | head -n "-$1"); do mv $old attic-$old; done'),
     "expiry-copies-in-place": Scheme(STORE, "backup.offered-but-wrong",
@@ -62,7 +70,8 @@ SCHEMES = {
 def check(holdfast: str, scheme: Scheme) -> None:
     need_system(holdfast, "sqlite")
     need_abilities(holdfast, SANDBOX, DISK)
-    scripts = {"backup": f"{COPY}{scheme.store}\necho $name", "restore": RESTORE, "list": "ls", "expire": scheme.expire}
+    scripts = {"backup": f"{COPY}{scheme.store}\necho $name", "restore": f'{RESTORE}{scheme.read} >"$SQLITE_DATABASE"',
+               "list": "ls", "expire": scheme.expire}
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "recipe.textproto").write_text(f'system: "sqlite" {scheme.options}\n')
         for name, text in scripts.items():
@@ -73,7 +82,7 @@ def check(holdfast: str, scheme: Scheme) -> None:
     if scheme.code:
         expect_finding(done, Finding(scheme.code, ""), is_search=False)
     else:
-        expect_pass(done, r"\b(\d+) of \1 entries")
+        expect_pass(done, r"\b(\d+) of \1 entries of the list of faults,")
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ TEST(RepositoryModelTest, AFailedBackupThatIsListedLateHasToRestoreAndCountsInAn
   model.OnBackup(4, 5, "d");
   model.OnExpiry(2);
   EXPECT_TRUE(RepositoryModel(model).OnList({"d"}).has_value());
-  EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("c may be 1 or 2 or 4 or 5", "d is 5"));
+  EXPECT_THAT(OwedAfterList({"c", "d"}, &model), ElementsAre("d is 5", "c may be 1 or 2 or 4 or 5"));
 }
 
 TEST(RepositoryModelTest, AGuessAboutANameDoesNotEndAnotherPromise) {

@@ -248,6 +248,27 @@ std::vector<Step> Rotation(size_t nights) {
   return steps;
 }
 
+uint32_t BackupsToOutlast(const BackupProcedure& procedure) {
+  return std::clamp<uint32_t>(procedure.keeps, kBackupsForRotation, kKeptBackupsMax);
+}
+
+// They go on from so many backups. Each one that is left in the end may need other code for its restore.
+std::vector<Step> LateSteps(const BackupProcedure& procedure, uint32_t backups) {
+  std::vector<Step> steps;
+  for (; backups < BackupsToOutlast(procedure) + 2; ++backups) {
+    steps.push_back(CalmStep(Drill::BACKUP));
+    if (procedure.restores_latest) steps.push_back(CalmStep(Drill::RESTORE, Drill::LATEST));
+  }
+  if (procedure.expires) {
+    backups = kBackupsForRotation;
+    steps.emplace_back(CalmStep(Drill::EXPIRE)).mutable_drill()->set_keep(backups);
+  }
+  if (procedure.keeps > 0) backups = std::min(backups, procedure.keeps);
+  for (uint32_t i = 0; procedure.restores_names && i < backups; ++i)
+    steps.emplace_back(CalmStep(Drill::RESTORE)).set_salt(i);
+  return steps;
+}
+
 // Returns the operations of the programs that upload to S3, or else of those that read from the database.
 std::vector<Drill::Call> ClientKinds(const std::vector<Drill::Call>& calls, bool of_s3) {
   static constexpr std::array kUploaders = {"aws", "s3cmd", "rclone", "mc"};
@@ -316,9 +337,7 @@ FaultList::FaultList(const BackupProcedure& procedure, uint32_t samples, ChoiceS
   if (procedure.expires) history_.push_back(CalmStep(Drill::EXPIRE));
   late_part_ = static_cast<uint32_t>(history_.size());
   if (!procedure.is_recipe || set != ChoiceSet::kFirst) return;
-  const size_t wanted = std::max<size_t>(kBackupsForRotation, std::min(procedure.keeps, kKeptBackupsMax)) + 2;
-  history_.insert(history_.end(), wanted - (procedure.expires ? 1 : std::max(backups, 2U)), CalmStep(Drill::BACKUP));
-  if (procedure.expires) history_.emplace_back(CalmStep(Drill::EXPIRE)).mutable_drill()->set_keep(kBackupsForRotation);
+  std::ranges::move(LateSteps(procedure, procedure.expires ? 1 : std::max(backups, 2U)), std::back_inserter(history_));
 }
 
 ListEntry FaultList::Counting(uint32_t first, uint32_t end) const {
@@ -413,7 +432,7 @@ std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
   // Good nights come before failed ones, which can't be judged if the script rests on some days.
   if (counted.keeps_only_newest) entries.push_back(EntryOf(first_part_, rank, Rotation(counted.failed_nights)));
   if ((counted.keeps_only_newest || procedure_.keeps > 0) && counted.possible.contains(Drill::KILL)) {
-    const uint32_t failed = counted.failed_nights > 0 ? counted.failed_nights : kBackupsForRotation;
+    const uint32_t failed = counted.failed_nights > 0 ? counted.failed_nights : BackupsToOutlast(procedure_);
     for (const std::vector<Drill::Call>& kinds : {ClientKinds(calls, /*of_s3=*/false), StoringKinds(calls)}) {
       if (!kinds.empty()) entries.push_back(EntryOf(first_part_, rank, FailedNights(kinds, calls, failed)));
     }

@@ -13,7 +13,8 @@
 // that are often overlooked.
 //
 // A recipe may compress, copy or remove older backups only once it has several. So with the first set of choices its
-// history ends with *late* backups. They get entries only for new places, unless they take turns among names.
+// history ends with *late* backups and their restores. These get entries only for new places, unless the backups take
+// turns among names.
 //
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 

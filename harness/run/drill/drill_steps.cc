@@ -1,6 +1,7 @@
 #include "harness/run/drill/drill_steps.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -201,7 +202,9 @@ void DrillSteps::Expire(const plan::Step& step) {
   if (!done) return;
   const CommandRun& command = done->outcome.command;
   const uint32_t keep = std::max(step.drill().keep(), 1U);
-  has_expired_ |= command.succeeded && model().RestorableWithoutAliases().size() > keep;
+  std::set<uint32_t> numbers;
+  for (const Backup& backup : model().Restorable()) numbers.insert(backup.number);
+  has_expired_ |= command.succeeded && numbers.size() > keep;
   model().OnExpiry(keep);
   if (command.succeeded || !command.strike) {
     NoteEvent(Situation::kAfterExpiry, Drill::EXPIRE, absl::StrCat("an expiry with a retention of ", keep),

@@ -40,7 +40,7 @@ absl::StatusOr<RestoreCheck::Attempt> RestoreCheck::Run(const Order& order) {
   }
   if (order.step.drill().has_call() || order.step.drill().restore_fault() >= plan::Drill::POWER_AFTER)
     record_->NoteIdle("its fault did not strike");
-  record_->KeepCalls(step, attempt->restored.calls);
+  if (step.drill().action() == plan::Drill::RESTORE) record_->KeepCalls(step, attempt->restored.calls);
   if (!attempt->restored.command.succeeded) attempt = TryOtherServer(order, *std::move(attempt));
   has_plain_restore_ |= attempt.ok() && attempt->is_right() && order.disturbances.empty();
   return attempt;

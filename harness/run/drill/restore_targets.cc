@@ -8,8 +8,18 @@
 #include "absl/strings/str_join.h"
 #include "harness/history/utf8.h"
 #include "harness/run/drill/strike_text.h"
+#include "re2/re2.h"
 
 namespace holdfast::run {
+namespace {
+
+// Replaces each decimal or hexadecimal number by "#".
+std::string WithoutIds(std::string name) {
+  RE2::GlobalReplace(&name, "(?i)[a-f]*[0-9][0-9a-f]*|[a-f]{4,}", "#");
+  return name;
+}
+
+}  // namespace
 
 void RestoreTargets::OnPeriod(const DrillRecord::Done& done) {
   periods_[done.period] = {events_.size(), done.transactions > 0, done.lines};
@@ -188,7 +198,7 @@ const RestoreTargets::Doubt* RestoreTargets::OpenDoubt() const {
   if (model_.reuses_names()) return nullptr;
   const std::vector<std::string> printed = model_.PrintedNames();
   const auto open = std::ranges::find_if(doubts_, [&printed](const Doubt& doubt) {
-    return doubt.name.empty() || std::ranges::count(printed, WithoutNumbers(doubt.name), WithoutNumbers) > 0;
+    return doubt.name.empty() || std::ranges::count(printed, WithoutIds(doubt.name), WithoutIds) > 0;
   });
   return open == doubts_.end() ? nullptr : &*open;
 }
