@@ -111,7 +111,7 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
                            steps[static_cast<int>(step_)].SerializeAsString() == step.SerializeAsString();
   if (is_struck && !done->outcome.command.succeeded && comes_again && targets_.keeps_only_newest()) return;
   if (is_struck && !done->outcome.command.succeeded) RepairHelperFiles(*done->outcome.command.strike);
-  // A backup is restored at once if a later one may replace it. Of a pair, the list itself restores the calm ones.
+  // A backup is restored at once if a later one may replace it. For a pair, that holds only under load.
   const bool may_be_missed = procedure_.is_recipe
                                  ? procedure_.keeps > 0 || model().reuses_names() || !procedure_.restores_names
                                  : targets_.keeps_only_newest() && !drill.is_calm();
