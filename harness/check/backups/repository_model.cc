@@ -29,10 +29,7 @@ void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::stri
       {.backup =
            {.number = number, .period = period, .name = name, .has_succeeded = has_succeeded, .is_second = is_second},
        .is_named = has_succeeded});
-  // A name that no backup has printed may move on: it is a link to the newest backup, or is used again after a failure.
-  for (auto& [text, other] : names_) {
-    if (!other.is_gone && runs_[*other.runs.begin()].backup.name != text) LetMoveOn(&other);
-  }
+  LetNamesMoveOn();
   if (!has_succeeded) return;
   if (names_.contains(name)) {
     Run& replaced = runs_[*names_.at(name).runs.begin()];
@@ -45,15 +42,17 @@ void RepositoryModel::OnBackup(uint32_t number, uint32_t period, const std::stri
 
 void RepositoryModel::OnExpiry(uint32_t keep) {
   expiries_.push_back({.keep = keep, .runs = runs_.size()});
-  // A link to the oldest backup moves on.
-  for (auto& [text, name] : names_) {
-    if (!name.is_gone && BackupOf(text, name).is_alias) LetMoveOn(&name);
-  }
+  LetNamesMoveOn();
 }
 
-void RepositoryModel::LetMoveOn(Name* name) const {
-  for (size_t later = *name->runs.begin(); later < runs_.size(); ++later) name->runs.insert(later);
-  name->is_identified = false;
+// Such a name may be a link to the newest or the oldest backup, or be used again after a failure.
+void RepositoryModel::LetNamesMoveOn() {
+  for (auto& [text, name] : names_) {
+    const size_t oldest = *name.runs.begin();
+    if (name.is_gone || runs_[oldest].backup.name == text) continue;
+    for (size_t later = oldest; later < runs_.size(); ++later) name.runs.insert(later);
+    name.is_identified = false;
+  }
 }
 
 void RepositoryModel::NoteListed(const std::string& text, const Runs& renamed) {

@@ -108,8 +108,8 @@ class RepositoryModel {
     size_t runs = 0;  // how many came before it
   };
 
-  // The name may stand for any later run from now on.
-  void LetMoveOn(Name* name) const;
+  // Each name that no backup has printed may stand for any later run from now on.
+  void LetNamesMoveOn();
   // `renamed` are the promised runs whose own names the list lacks.
   void NoteListed(const std::string& text, const Runs& renamed);
   void NoteMissingRuns();

@@ -106,6 +106,16 @@ TEST(RepositoryModelTest, ASecondNameMayMoveOnInAnExpiry) {
   EXPECT_THAT(OwedAfterList({"c", "oldest"}, &model), ElementsAre("c is 3", "oldest may be 2 or 3"));
 }
 
+TEST(RepositoryModelTest, ALinkToAFailedBackupMayMoveOnInAnExpiry) {
+  RepositoryModel model = AfterExpiry();
+  model.OnBackup(3, 3, "");
+  model.OnBackup(4, 4, "d");
+  EXPECT_FALSE(model.OnList({"b", "d", "oldest"}).has_value());
+  model.OnIdentified("oldest", 3);
+  model.OnExpiry(1);
+  EXPECT_THAT(OwedAfterList({"d", "oldest"}, &model), ElementsAre("d is 4", "oldest may be 3 or 4"));
+}
+
 TEST(RepositoryModelTest, OnlyAFailedBackupMayRenameAnOlderOneAndARestoreHasToShowThat) {
   for (const bool fails : {false, true}) {
     for (const uint32_t period : {2, 3}) {

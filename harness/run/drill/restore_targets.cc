@@ -13,8 +13,9 @@
 namespace holdfast::run {
 namespace {
 
-// Replaces each decimal or hexadecimal number by "#".
+// Replaces each decimal or hexadecimal number by "#". Two months have only letters that are such digits.
 std::string WithoutIds(std::string name) {
+  RE2::GlobalReplace(&name, "Feb|Dec", "Month");
   RE2::GlobalReplace(&name, "(?i)[a-f]*[0-9][0-9a-f]*|[a-f]{4,}", "#");
   return name;
 }
