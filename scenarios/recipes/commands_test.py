@@ -108,6 +108,11 @@ class Sqlite(InFolder):
         super().setUp()
         self.recipe = self.copy("sqlite-backup")
 
+    def test_a_recipe_that_the_sandbox_hides_is_refused(self) -> None:
+        with tempfile.TemporaryDirectory(dir="/dev/shm") as hidden:
+            self.copy("sqlite-backup", hidden + "/mine")
+            self.assertIn("there is no such recipe in the sandbox", self.holdfast("run", f"--recipe={hidden}/mine", status=2))
+
     def test_the_bare_tool_runs_only_on_request(self) -> None:
         need_abilities(HOLDFAST, DISK)
         self.copy("sqlite-dump", "dump")

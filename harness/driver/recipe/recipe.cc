@@ -225,6 +225,7 @@ absl::Status CheckRecipe(const Recipe& recipe, const Description& system) {
     return absl::InvalidArgumentError(absl::StrCat("--recipe ", recipe.folder, ": ", reason));
   };
   const RecipeOptions& options = recipe.options;
+  if (!recipe.Has("backup")) return refuse("there is no such recipe");
   if (system.sample().empty()) return refuse("the driver of " + system.name() + " has no sample database");
   if (options.archive() && !system.timelines()) {
     if (!recipe.Has("archive"))
