@@ -28,6 +28,12 @@ TAKE_TURNS = "name=db-$((n % 2))\n"
 KEEP_TWO = "ls -v | head -n -2 | xargs rm -f"
 IF_OLD = "old=db-$((n - 6))\n[ ! -e $old ] || "
 WITH_LATEST = 'targets: ["name", "latest"]'
+DURABLE = 'targets: "name" durable: true'
+STORE_DURABLY = "sync .new; mv .new $name; sync .\n"
+READ_AGAIN = ("sqlite3 -bail -init /dev/null .new '.timeout 10000' \"ATTACH '$SQLITE_DATABASE' AS live\" "
+              "'UPDATE accounts SET balance = (SELECT balance FROM live.accounts later WHERE later.id = main.accounts.id)'")
+# Every fourth backup is a full one, and the others can be read only while that is there.
+NEED_BASE = 'test -e db-$(((${2#db-} - 1) / 4 * 4 + 1)); cat $2'
 
 
 class Scheme(NamedTuple):
@@ -36,6 +42,7 @@ class Scheme(NamedTuple):
     options: str = 'targets: "name"'
     expire: str = ""
     read: str = 'gzip -dcf <"${2:-.latest}"'  # The restore takes the database from its output.
+    faults: str = "default"
 
 
 SCHEMES = {
@@ -57,6 +64,13 @@ SCHEMES = {
     "packing-hides-failure": Scheme(STORE + IF_OLD + "{ gzip <$old >.new || true; mv .new $old; }", "backup.spoilt"),
     "unpacking-hides-failure": Scheme(STORE + IF_OLD + "{ gzip <$old >.new; mv .new $old; }", "restore.hides-failure",
                                       read='kind=$(head -c 2 $2); if [ "$kind" = SQ ]; then cat $2; else gzip -dc <$2 || true; fi'),
+    "packing-is-synced": Scheme(STORE_DURABLY + IF_OLD + "{ gzip <$old >.new; sync .new; mv .new $old; sync .; }", options=DURABLE),
+    "packing-is-not-synced": Scheme(STORE_DURABLY + "old=db-$((n - 7))\n[ ! -e $old ] || { gzip <$old >.new; mv .new $old; sync .; }",
+                                    "backup.spoilt", DURABLE),
+    "ninth-reads-a-table-again": Scheme(f"((n % 9)) || {READ_AGAIN}\n{STORE}", "restore.mixed-moments", faults="none"),
+    "retention-forgets-bases": Scheme(STORE + "ls -v | head -n -8 | xargs rm -f", "restore.command-fails", 'targets: "name" keeps: 8',
+                                      read=NEED_BASE, faults="none"),
+    "copy-of-december": Scheme("[ ! -e db-$((n - 1)) ] || ln -f db-$((n - 1)) db-Dec2027\n" + STORE),
     "keeps-two": Scheme(STORE + KEEP_TWO, options='targets: "name" keeps: 2'),
     "weekly-copy-is-cut": Scheme(STORE + "((n % 7)) || head -c 5000 $name >weekly", "backup.offered-but-wrong"),
     "seventh-is-cut-and-expires": Scheme("((n % 7)) || truncate -s 5000 .new\n" + STORE + KEEP_TWO,
@@ -78,7 +92,7 @@ def check(holdfast: str, scheme: Scheme) -> None:
             if text:
                 Path(folder, name).write_text(f"{HEAD}{text}\n")
                 Path(folder, name).chmod(0o755)
-        done = run_once([holdfast, "run", f"--recipe={folder}", "--keep-going=1"], jobs=2)
+        done = run_once([holdfast, "run", f"--recipe={folder}", "--keep-going=1", f"--faults={scheme.faults}"], jobs=2)
     if scheme.code:
         expect_finding(done, Finding(scheme.code, ""), is_search=False)
     else:

@@ -28,6 +28,7 @@ constexpr size_t kBackupsForRotation = 10;
 // The history of a recipe outlasts a retention of a month.
 constexpr uint32_t kKeptBackupsMax = 31;
 constexpr uint32_t kRankOfSeries = 3;
+constexpr uint32_t kRankOfLoadedSeries = 5;  // It takes as long as ten other entries.
 // With the first two backups, these make a week.
 constexpr size_t kOtherWeekdays = 5;
 constexpr uint32_t kUnreachedPace = 1'000'000;
@@ -123,8 +124,7 @@ Step CalmStep(Drill::Action action, Drill::Target target = Drill::NAME) {
   return step;
 }
 
-Step PowerLossAfter(Drill::Action action, uint64_t salt) {
-  Step step = CalmStep(action);
+Step PowerLossAfter(Step step, uint64_t salt) {
   step.set_salt(salt);
   step.mutable_drill()->set_fault(Drill::POWER_AFTER);
   return step;
@@ -198,6 +198,21 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   });
   places->merge(programs);
   return kinds;
+}
+
+// Returns the main kind of each program that is new to this rule in this action, and adds these programs to `places`.
+std::vector<Drill::Call> KindsOfNewPrograms(const std::vector<Drill::Call>& kinds, const FaultRule& rule,
+                                            Drill::Action action, const std::vector<Drill::Call>& calls,
+                                            std::set<std::string>* places) {
+  std::map<std::string, std::vector<Drill::Call>> kinds_of_program;
+  for (const Drill::Call& kind : kinds) kinds_of_program[kind.program()].push_back(kind);
+  std::vector<Drill::Call> chosen;
+  for (const auto& [program, own] : kinds_of_program) {
+    const std::string place = absl::StrCat(Drill::Action_Name(action), " ", Drill::Fault_Name(rule.fault), " once at ",
+                                           program, " ", rule.operation);
+    if (places->insert(place).second) chosen.push_back(MainKindOf(own, calls));
+  }
+  return chosen;
 }
 
 // A backup may expire between any two programs that read it, so each of them stands still once. It may also
@@ -374,6 +389,8 @@ std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set
     const bool needs_each_fault = is_last_of_action && !is_late && (is_first_set || !is_counted_before);
     // The same operations do more harm where they replace a backup.
     const bool replaces = is_late && is_last_of_action && counted.takes_turns && drill.action() == Drill::BACKUP;
+    const bool is_repeated = is_first_set && !restores && (is_counted_before || is_late);
+    const size_t places_before_step = places->size();
     std::set<Drill::Fault> faults_of_step;
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
@@ -389,6 +406,11 @@ std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked ||
                           (is_first_set ? !is_counted_before : places->size() > known_places);
       if (kinds.empty() && needs_each_fault && is_due) kinds = MainKinds(rule, drill, all, calls);
+      if (is_first_set && rule.is_once) {
+        for (const Drill::Call& kind : KindsOfNewPrograms(all, rule, drill.action(), calls, places)) {
+          if (is_repeated && std::ranges::count(kinds, PlaceText(kind), PlaceText) == 0) kinds.push_back(kind);
+        }
+      }
       // Each fault strikes each action once before any strikes again, so that a short run fills the whole verdict.
       uint32_t rank = !kinds.empty() && struck.emplace(drill.action(), rule.fault).second ? 0 : 1;
       bool goes_on = !restores && drill.action() != Drill::ARCHIVE && IsPromised(rule.fault, procedure_);
@@ -404,6 +426,10 @@ std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set
         }
       }
     }
+    const bool does_other_work = is_repeated && (replaces || places->size() > places_before_step);
+    if (!does_other_work || !procedure_.is_durable || !counted.possible.contains(Drill::POWER_AFTER)) continue;
+    for (const uint64_t salt : {kLosesAll, kLosesData})
+      entries.push_back(EntryOf(index, kRankOfSeries, {PowerLossAfter(history_[index], salt)}));
   }
   return entries;
 }
@@ -437,6 +463,11 @@ std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
       if (!kinds.empty()) entries.push_back(EntryOf(first_part_, rank, FailedNights(kinds, calls, failed)));
     }
   }
+  // A later backup may read the database in another way, also with the same program.
+  if (procedure_.is_recipe) {
+    const std::vector<Step> steps(BackupsToOutlast(procedure_), LoadedBackup(1, Drill::ASCENDING));
+    entries.push_back(EntryOf(first_part_, kRankOfLoadedSeries, steps));
+  }
   // An expiry may count what a failed backup has left.
   const std::vector<Drill::Call> writes = KindsOf(kAnyWriteCall, calls, kKindsMax);
   for (const Drill::Fault fault : {Drill::KILL, Drill::FULL_DISK}) {
@@ -446,7 +477,7 @@ std::vector<ListEntry> FaultList::Series(const CountedHistory& counted) const {
   }
   // A saved state is synced, so each backup of the history needs a power loss of its own.
   if (procedure_.is_durable && counted.possible.contains(Drill::POWER_AFTER)) {
-    entries.push_back(EntryOf(first_part_, 3, std::vector(kOtherWeekdays, PowerLossAfter(Drill::BACKUP, kLosesAll))));
+    entries.push_back(EntryOf(first_part_, 3, std::vector(kOtherWeekdays, PowerLossAfter(history_[1], kLosesAll))));
   }
   return entries;
 }
@@ -466,7 +497,7 @@ std::vector<ListEntry> FaultList::Situations(const std::set<Drill::Fault>& possi
     rank = 0;
     for (const uint64_t salt : {kLosesAll, kLosesData, kLosesSome}) {
       if (!has_action || !possible.contains(Drill::POWER_AFTER) || (!procedure_.is_durable && rank > 0)) break;
-      const Step step = PowerLossAfter(action, salt);
+      const Step step = PowerLossAfter(CalmStep(action), salt);
       const uint32_t last = late_part_ - 1;
       entries.push_back(EntryOf(action == Drill::BACKUP    ? 1
                                 : action == Drill::ARCHIVE ? first_part_

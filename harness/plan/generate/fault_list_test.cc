@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "harness/plan/generate/drill_plans.h"
 #include "harness/plan/generate/fault_places.h"
 #include "harness/plan/validate.h"
@@ -168,13 +169,13 @@ TEST(FaultListTest, TheArchiveFailsWhereNoBackupNeedsIt) {
 }
 
 // Returns the entries of the late backups of a recipe, of which the seventh also runs xz.
-std::vector<std::string> LateEntries(bool takes_turns) {
-  const FaultList list({.is_recipe = true}, 2, ChoiceSet::kFirst);
+std::vector<std::string> LateEntries(bool takes_turns, Drill::Fault fault = Drill::FULL_DISK) {
+  const FaultList list({.is_durable = true, .is_recipe = true}, 2, ChoiceSet::kFirst);
   std::set<std::string> places;
   std::vector<ListEntry> entries = {list.FirstEntries().front()};
   while (!entries.empty() && entries.back().counts()) {
     const ListEntry counting = entries.back();
-    CountedHistory counted{.calls = {}, .possible = {Drill::FULL_DISK}, .takes_turns = takes_turns};
+    CountedHistory counted{.calls = {}, .possible = {fault}, .takes_turns = takes_turns};
     for (int i = 0; i < counting.steps_size(); ++i) counted.calls[counting.shared_steps() + i] = CallsOfDump();
     if (counted.calls.contains(8)) counted.calls[8].push_back(Counted("xz", "append", "#.xz", 5));
     entries = list.EntriesAfter(counting, counted, &places);
@@ -189,6 +190,19 @@ TEST(FaultListTest, ALateBackupIsStruckWhereItDoesOtherWorkOrReplacesAnOlderOne)
   EXPECT_THAT(LateEntries(/*takes_turns=*/false), ElementsAre(other_work));
   EXPECT_THAT(LateEntries(/*takes_turns=*/true),
               ElementsAre("step 14: BACKUP FULL_DISK at gzip any-write #.new, first; BACKUP", other_work));
+}
+
+TEST(FaultListTest, OtherWorkOfALateBackupMeetsAPowerLossAndTheFaultsThatStrikeOnce) {
+  EXPECT_THAT(LateEntries(/*takes_turns=*/false, Drill::PAUSE),
+              ElementsAre("step 9: BACKUP PAUSE at xz any-write #.xz, first; BACKUP"));
+  EXPECT_THAT(LateEntries(/*takes_turns=*/true, Drill::POWER_AFTER),
+              ElementsAre("step 14: BACKUP POWER_AFTER with salt 5", "step 14: BACKUP POWER_AFTER with salt 7"));
+}
+
+TEST(FaultListTest, TheLateBackupsOfARecipeAlsoRunUnderLoad) {
+  const std::string series = "step 3: " + absl::StrJoin(std::vector<std::string>(10, "BACKUP at pace 1"), "; ");
+  EXPECT_THAT(WholeList({.is_recipe = true}, CallsOfDump()), Contains(series));
+  EXPECT_THAT(WholeList({}, CallsOfDump()), Not(Contains(series)));
 }
 
 TEST(FaultListTest, SamplesLieBetweenTheEnds) {

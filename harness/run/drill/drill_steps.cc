@@ -132,6 +132,10 @@ void DrillSteps::MakeBackup(const plan::Step& step) {
       !targets_.IsChecked(backups.back())) {
     targets_.Restore(backups.back(), {});
   }
+  // The oldest backup that is kept may have lost its base, and the next backup would let it expire.
+  const auto oldest = std::ranges::find(backups, true, &Backup::is_promised);
+  const bool has_rotated = procedure_.keeps > 0 && record_->backups() > procedure_.keeps;
+  if (has_rotated && oldest != backups.end() && !targets_.IsChecked(*oldest)) targets_.Restore(*oldest, {});
 }
 
 void DrillSteps::MakeCalmBackup() {
