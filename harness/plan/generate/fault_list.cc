@@ -1,3 +1,5 @@
+// This file is long because the tables of faults and situations stand beside the functions that make entries of them.
+
 #include "harness/plan/generate/fault_list.h"
 
 #include <algorithm>
