@@ -14,8 +14,9 @@
 //
 // A recipe may compress, copy or remove older backups only once it has several. So with the first set of choices its
 // history ends with *late* backups and their restores. These get entries only for new places, unless the backups take
-// turns among names. One that has a new place also gets a power loss after it, and a new program gets the faults that
-// otherwise strike only once. One more entry makes all late backups under load.
+// turns among names. A late backup that has a new place also gets a power loss after it, and its new programs get the
+// faults that otherwise strike only once. One more entry makes the third to the twelfth backup under load, or more to
+// outlast `keeps`. A history with an expiry has four backups more, which never run under load.
 //
 // The list depends neither on a seed nor on the order in which operations were counted. Pure functions.
 
