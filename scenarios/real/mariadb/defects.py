@@ -105,6 +105,17 @@ def after_backup(statements: list[str], instead: list[str], *options: str, quest
     return show
 
 
+def replay_failed_replace(control: bool) -> Outcome:
+    """InnoDB refuses a table's options after the old table of that name was dropped. In the control there is no old table."""
+    server = with_tables("--log-bin=binlog")
+    server.back_up("full")
+    answer = server.answer(f"CREATE OR REPLACE TABLE {'w' if control else 'u'} (id int) ROW_FORMAT=REDUNDANT PAGE_COMPRESSED=1")
+    if "ERROR 1005" not in answer:
+        raise Failed(f"InnoDB has not refused the options: {answer}")
+    server.sql("UPDATE t SET name = 'x'")
+    return compare(server, lambda: server.replay("full"))
+
+
 def before_dump(statements: list[str], instead: list[str], question: str) -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statements, or in the control the others, come before a dump."""
@@ -192,6 +203,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
                                              question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
     "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
                                            question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
+    "replay-failed-replace": replay_failed_replace,
 }
 
 
