@@ -359,6 +359,35 @@ bool PreparedWalAborts(bool control) {
   return false;
 }
 
+// One family is flushed by hand while the atomic flush of a backup waits for its turn. The control only writes to it.
+bool FlushReasonsAbort(bool control) {
+  rocksdb::Options options;
+  options.atomic_flush = true;
+  options.max_write_buffer_number = 4;
+  const Database live("live", options);
+  rocksdb::DB* const db = live.db;
+  rocksdb::ColumnFamilyHandle* second = nullptr;
+  Check(db->CreateColumnFamily(options, "second", &second));
+  Check(db->Put({}, "key", "old"));
+  Check(db->Put({}, second, "key", "old"));
+  Check(db->PauseBackgroundWork());
+  std::thread backup([db] {
+    std::vector<std::string> files;
+    uint64_t manifest_size = 0;
+    Check(db->GetLiveFiles(files, &manifest_size));
+  });
+  for (uint64_t is_pending = 0; is_pending == 0; std::this_thread::yield())
+    db->GetIntProperty(second, "rocksdb.mem-table-flush-pending", &is_pending);
+  Check(db->Put({}, second, "key", "new"));
+  rocksdb::FlushOptions in_background;
+  in_background.wait = false;
+  if (!control) Check(db->Flush(in_background, second));
+  ExpectAbort();
+  Check(db->ContinueBackgroundWork());
+  backup.join();
+  return false;
+}
+
 }  // namespace
 
 int main(int count, char** arguments) {
@@ -376,6 +405,7 @@ int main(int count, char** arguments) {
       {"small-buffer-aborts", SmallBufferAborts},
       {"prepared-wal-aborts", PreparedWalAborts},
       {"prepared-close-aborts", PreparedCloseAborts},
+      {"flush-reasons-abort", FlushReasonsAbort},
       {"ingestion-is-hidden", IngestionIsHidden},
       {"compaction-disorders-keys", CompactionDisordersKeys}};
   if (count < 2 || count > 3 || !defects.contains(arguments[1]) ||
