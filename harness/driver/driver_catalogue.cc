@@ -169,7 +169,7 @@ void DriverCatalogue::Restore(const CatalogueCall& call, const CatalogueDone& do
 }
 
 void DriverCatalogue::ReportLoss(uint32_t number, const absl::Status& loss) {
-  // The beginning of the reason tells one cause from another.
+  // The beginning of the reason tells one cause from another. What a driver adds as a detail does not.
   constexpr size_t kReasonBytes = 100;
   const std::string reason(loss.message());
   check::Facts facts = {{"snapshot", number}, {"reason", reason}};
@@ -182,7 +182,7 @@ void DriverCatalogue::ReportLoss(uint32_t number, const absl::Status& loss) {
     facts.emplace_back("log", snapshots_[number].how);
     if (user->last_restore().ok()) facts.emplace_back("log", *user->last_restore());
   } else {
-    facts.emplace_back("complaint", history::ReadableText(reason, kReasonBytes));
+    facts.emplace_back("complaint", history::ReadableText(reason.substr(0, reason.find("; detail: ")), kReasonBytes));
   }
   hooks_.report({code, std::move(facts), std::move(evidence)});
 }

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -26,6 +27,7 @@ from mariadb_servers import DATABASE
 CHAIN_MAX = 4
 # A restore takes much longer than a command, so each backup gets some commands to hold. Few show other defects than many do.
 COMMANDS_BEFORE_BACKUP = (3, 10, 30, 100)
+STATEMENT_SHOWN = 60
 
 
 class Snapshot:
@@ -54,13 +56,29 @@ def checkpoint(cluster: Cluster, n: int) -> None:
         query(connection, "SET GLOBAL innodb_log_checkpoint_now = ON")
 
 
+def explained(error: str, file: str) -> str:
+    """Returns the client's error, and with it the beginning of the statement if a binlog has that as one that failed in this way."""
+    found = re.match(r"ERROR (\d+) .*?at line (\d+)", error)
+    if not found:
+        return error
+    header = line = ""
+    with open(file, encoding="utf-8", errors="replace", newline="\n") as lines:
+        for line in itertools.islice(lines, int(found[2])):
+            if re.match(r"#\d+ .* server id ", line):
+                header = line
+    if not re.search(rf"\berror_code={found[1]}\b", header):
+        return error
+    return f"{error}; detail: the statement was logged with this error: {line.strip()[:STATEMENT_SHOWN]}"
+
+
 def load(cluster: Cluster, file: str, deadline: float) -> None:
     """Feeds a file of statements to the primary."""
     servers = cluster.servers
     try:
         tools.run(["sh", "-c", 'exec "$@" <"$0"', file, servers.product.client, *servers.login(cluster.primary), "--binary-mode"], deadline)
     except tools.ToolFailed as error:
-        raise Refused("; ".join(re.findall("^ERROR.*", error.errors, re.MULTILINE)) or str(error)) from error
+        errors = [explained(line, file) for line in re.findall("^ERROR.*", error.errors, re.MULTILINE)]
+        raise Refused("; ".join(errors) or str(error)) from error
     with cluster.session() as connection:
         query(connection, "FLUSH TABLES")  # Some engines keep only closed tables through a crash.
 
