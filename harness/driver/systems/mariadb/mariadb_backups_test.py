@@ -1,0 +1,44 @@
+#!/usr/bin/python3
+"""Property: the error of a replay names its statement only if the binlog has that statement as one that failed with the same error."""
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "sdk"))
+from mariadb_backups import explained  # noqa: E402
+
+# The output of mariadb-binlog, shortened. The statements begin in the lines 3 and 6.
+BINLOG = b"""\
+#270104  1:00:00 server id 1  end_log_pos 512 CRC32 0x01020304 \tQuery\tthread_id=5\texec_time=0\terror_code=1005\txid=0
+SET TIMESTAMP=1799024400/*!*/;
+CREATE OR REPLACE TABLE failed (a TEXT COMMENT '\xff\r') PAGE_COMPRESSED=1
+/*!*/;
+#270104  1:00:01 server id 1  end_log_pos 700 CRC32 0x05060708 \tQuery\tthread_id=5\texec_time=0\terror_code=0\txid=9
+CREATE OR REPLACE TABLE worked (a INT)
+/*!*/;
+"""
+
+
+class Explained(unittest.TestCase):
+    def added_to(self, error: str) -> str:
+        with tempfile.NamedTemporaryFile() as file:
+            Path(file.name).write_bytes(BINLOG)
+            return explained(error, file.name).removeprefix(error)
+
+    def test_a_statement_that_was_logged_with_the_error_is_named(self) -> None:
+        self.assertRegex(self.added_to("ERROR 1005 (HY000) at line 3: Can't create table"),
+                         "^; detail: the statement was logged with this error: CREATE OR REPLACE TABLE failed ")
+
+    def test_a_statement_that_has_worked_is_not_named(self) -> None:
+        self.assertEqual(self.added_to("ERROR 1005 (HY000) at line 6: Can't create table"), "")
+
+    def test_a_statement_that_was_logged_with_another_error_is_not_named(self) -> None:
+        self.assertEqual(self.added_to("ERROR 1118 (42000) at line 3: Row size too large"), "")
+
+    def test_an_error_without_a_line_stays_as_it_is(self) -> None:
+        self.assertEqual(self.added_to("ERROR 2002 (HY000): Can't connect to the server"), "")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
