@@ -78,6 +78,15 @@ function(holdfast_command_test name)
   holdfast_build_for_tests("${ARG_LABELS}" "${ARG_NEEDS}")
 endfunction()
 
+# holdfast_sampled_test(NAME SYSTEM label SAMPLE word ... COMMAND word ...): a script of unittest whose cases run whole campaigns on a real
+# system. The test NAME runs the cases that have a word of the sample in their names, and the nightly test NAME_long runs all.
+function(holdfast_sampled_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "SYSTEM" "SAMPLE;COMMAND")
+  list(TRANSFORM ARG_SAMPLE PREPEND -k)
+  holdfast_command_test(${name} LABELS scenario server ${ARG_SYSTEM} COMMAND ${ARG_COMMAND} ${ARG_SAMPLE})
+  holdfast_command_test(${name}_long LABELS nightly ${ARG_SYSTEM} TIMEOUT 3600 COMMAND ${ARG_COMMAND})
+endfunction()
+
 # holdfast_test_program(NAME SRCS ... DEPS ...): a GoogleTest program. Its tests read their data files below the folder that this
 # was called in (HOLDFAST_TEST_DATA).
 function(holdfast_test_program name)
@@ -112,16 +121,21 @@ function(holdfast_test_each program filter)
   holdfast_build_for_tests("${ARG_LABELS}" ${program})
 endfunction()
 
-# holdfast_test(NAME SRCS ... DEPS ... [SLOW pattern ...] [LABELS ...] [TIMEOUT s] [PARTS NAME=FILTER ...]): a GoogleTest program that
-# ctest runs as one test, or as one for each part, so that long parts run side by side. Without labels it is a unit test of the short
-# loop. Its tests that match a pattern of SLOW are left to the test NAME_slow of `./dev test --all`; SLOW does not go with PARTS.
+# holdfast_test(NAME SRCS ... DEPS ... [SLOW pattern ... [NIGHTLY filter]] [LABELS ...] [TIMEOUT s] [PARTS NAME=FILTER ...]): a GoogleTest
+# program that ctest runs as one test, or as one for each part, so that long parts run side by side. Without labels it is a unit test of
+# the short loop. Its tests that match a pattern of SLOW are left to the test NAME_slow of `./dev test --all`, and those among them that
+# match NIGHTLY to the nightly test NAME_long. SLOW does not go with PARTS.
 function(holdfast_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SRCS;DEPS;SLOW;LABELS;PARTS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT;NIGHTLY" "SRCS;DEPS;SLOW;LABELS;PARTS" ${ARGN})
   holdfast_test_program(${name} SRCS ${ARG_SRCS} DEPS ${ARG_DEPS})
   if(ARG_SLOW)
     list(JOIN ARG_SLOW ":" slow)
-    holdfast_test_part(${name}_slow ${name} ${slow} LABELS unit)
     set(ARG_PARTS ${name}=-${slow})
+    if(ARG_NIGHTLY)
+      holdfast_test_part(${name}_long ${name} ${ARG_NIGHTLY} LABELS nightly)
+      string(APPEND slow -${ARG_NIGHTLY})
+    endif()
+    holdfast_test_part(${name}_slow ${name} ${slow} LABELS unit)
   elseif(NOT ARG_PARTS)
     set(ARG_PARTS ${name}=*)
   endif()

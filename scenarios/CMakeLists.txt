@@ -102,8 +102,12 @@ holdfast_command_test(ordinary_user LABELS scenario server COMMAND ${here}/ordin
 holdfast_command_test(ordinary_user_etcd LABELS scenario server etcd COMMAND ${here}/ordinary_user_test.py ${holdfast} Etcd)
 
 # Right and wrong backup commands on real databases, and the sandbox in which they run.
-# The random plans of these right pairs take minutes on a slow machine.
-set(only_at_night "mongodb-(dump-with-oplog|stopped-copy)|postgres-(directory-dump|stopped-copy|nightly-script)")
+# A case takes about a minute on a slow machine, so these are left to the nightly tests, which run all of them.
+string(JOIN "|" only_at_night
+  "mongodb-(dump-with-oplog|stopped-copy|export-as-json|restore-without-gzip|hard-links)"
+  "postgres-(directory-dump|stopped-copy|nightly-script|no-large-objects|no-database-settings|no-passwords|same-database-each-time)"
+  "postgres-(dump-through-terminal|base-backup-without-wal|no-tablespace)"
+  "redis-(fetched-rdb|rdb-ignored|restore-by-download)")
 foreach(system postgres mongodb redis etcd)
   set(cases ${here}/backups/backups_test.py ${holdfast} ${system} --programs=${systems}/${system})
   holdfast_command_test(backups_${system} LABELS scenario server ${system} COMMAND ${cases} "--only=^(?!${only_at_night})")
@@ -111,8 +115,10 @@ foreach(system postgres mongodb redis etcd)
 endforeach()
 holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
 holdfast_command_test(backups_harm LABELS scenario server sqlite COMMAND ${here}/backups/harm_test.py ${holdfast})
-holdfast_command_test(backups_fault_list LABELS scenario server sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Scripts)
-holdfast_command_test(recipes_fault_list LABELS scenario server sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Recipes)
+holdfast_sampled_test(backups_fault_list SYSTEM sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Scripts
+  SAMPLE stays_atomic keeps_its_file works_only_once pointer_that_is_not_synced)
+holdfast_sampled_test(recipes_fault_list SYSTEM sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Recipes
+  SAMPLE changed_recipe own_processes names_a_shard share_a_temporary_file counts_a_failed_backup)
 holdfast_command_test(backups_comparison LABELS scenario server sqlite COMMAND ${here}/backups/comparison_test.py ${holdfast} Sqlite)
 holdfast_command_test(backups_comparison_postgres LABELS scenario server postgres COMMAND ${here}/backups/comparison_test.py ${holdfast} Postgres)
 holdfast_command_test(backups_stalls LABELS scenario server sqlite COMMAND ${here}/backups/stall_test.py ${holdfast} Stalls)
@@ -137,11 +143,13 @@ endforeach()
 
 set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
 holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
-holdfast_command_test(recipes_files LABELS scenario server sqlite COMMAND ${here}/recipes/commands_test.py ${holdfast} Sqlite)
+holdfast_sampled_test(recipes_files SYSTEM sqlite COMMAND ${here}/recipes/commands_test.py ${holdfast} Sqlite
+  SAMPLE sandbox_hides bare_tool cuts_the_list_short has_no_place missing_interpreter)
 holdfast_command_test(recipes_litestream LABELS scenario server litestream
   COMMAND env LITESTREAM_PREFIX=${systems}/litestream ${here}/recipes/commands_test.py ${holdfast} Litestream)
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
-holdfast_command_test(recipes_postgres LABELS scenario server postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
+holdfast_sampled_test(recipes_postgres SYSTEM postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres
+  SAMPLE bare_sync)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")
 holdfast_command_test(recipes_schemes LABELS nightly sqlite TIMEOUT 3600 COMMAND ${here}/recipes/schemes_test.py ${holdfast})
 foreach(system etcd mariadb postgres)

@@ -64,4 +64,5 @@ holdfast_test(holdfast_campaign_test SRCS ${tests}
   DEPS holdfast_campaign holdfast_sim holdfast_faults
   SLOW CampaignTest.*Cause* CampaignTest.WhereRunsTakeLong* CampaignTest.AResumed* CampaignTest.TheNext* CampaignTest.Merged*
        RandomPlansTest.AGuided* RandomPlansTest.ARoundAims* Catalogue/CanaryBugTest.*
-       CampaignTest.ANightWithout* EnumerateTest.APairOfCrashes* FaultListRunTest.EachFlaw*)
+       CampaignTest.ANightWithout* EnumerateTest.APairOfCrashes* FaultListRunTest.EachFlaw*
+  NIGHTLY CampaignTest.EachCodeOfADefectIsACauseOfItsOwn)
