@@ -8,14 +8,14 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[2] / "sdk"))
 from mariadb_backups import explained  # noqa: E402
 
-# The output of mariadb-binlog, shortened. The statements begin in the lines 3 and 6.
+# The output of mariadb-binlog, shortened. The statements begin in the lines 3 and 6, since a carriage return ends no line.
 BINLOG = b"""\
-#270104  1:00:00 server id 1  end_log_pos 512 CRC32 0x01020304 \tQuery\tthread_id=5\texec_time=0\terror_code=1005\txid=0
+#270104  1:00:00 server id 1  end_log_pos 512 CRC32 0x01020304 \tQuery\tthread_id=5\texec_time=0\terror_code=0\txid=9
 SET TIMESTAMP=1799024400/*!*/;
-CREATE OR REPLACE TABLE failed (a TEXT COMMENT '\xff\r') PAGE_COMPRESSED=1
+CREATE OR REPLACE TABLE worked (a TEXT COMMENT '\xff\r')
 /*!*/;
-#270104  1:00:01 server id 1  end_log_pos 700 CRC32 0x05060708 \tQuery\tthread_id=5\texec_time=0\terror_code=0\txid=9
-CREATE OR REPLACE TABLE worked (a INT)
+#270104  1:00:01 server id 1  end_log_pos 700 CRC32 0x05060708 \tQuery\tthread_id=5\texec_time=0\terror_code=1005\txid=0
+CREATE OR REPLACE TABLE failed (a INT) PAGE_COMPRESSED=1
 /*!*/;
 """
 
@@ -27,14 +27,14 @@ class Explained(unittest.TestCase):
             return explained(error, file.name).removeprefix(error)
 
     def test_a_statement_that_was_logged_with_the_error_is_named(self) -> None:
-        self.assertRegex(self.added_to("ERROR 1005 (HY000) at line 3: Can't create table"),
+        self.assertRegex(self.added_to("ERROR 1005 (HY000) at line 6: Can't create table"),
                          "^; detail: the statement was logged with this error: CREATE OR REPLACE TABLE failed ")
 
     def test_a_statement_that_has_worked_is_not_named(self) -> None:
-        self.assertEqual(self.added_to("ERROR 1005 (HY000) at line 6: Can't create table"), "")
+        self.assertEqual(self.added_to("ERROR 1005 (HY000) at line 3: Can't create table"), "")
 
     def test_a_statement_that_was_logged_with_another_error_is_not_named(self) -> None:
-        self.assertEqual(self.added_to("ERROR 1118 (42000) at line 3: Row size too large"), "")
+        self.assertEqual(self.added_to("ERROR 1118 (42000) at line 6: Row size too large"), "")
 
     def test_an_error_without_a_line_stays_as_it_is(self) -> None:
         self.assertEqual(self.added_to("ERROR 2002 (HY000): Can't connect to the server"), "")
