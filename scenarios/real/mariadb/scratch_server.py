@@ -10,7 +10,7 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 cleanup = contextlib.ExitStack()  # It ends the servers.
 OPTIONS = ["--innodb-log-file-size=16M", "--innodb-buffer-pool-size=32M", "--character-set-server=utf8mb4"]
@@ -114,12 +114,17 @@ class Server:
     def back_up(self, name: str, basis: str = "", during: Sequence[str] = (), stage: str = "BLOCK_DDL") -> None:
         """The statements of `during` are sent after the backup has copied InnoDB's files, and before it enters that stage."""
         self.checkpoint()
+        with self.relay(name, stage, lambda: during and self.sql(*during)) as login:
+            run("mariadb-backup", *login, "--backup", f"--target-dir={name}", *[f"--incremental-basedir={basis}"] * bool(basis))
+
+    @contextlib.contextmanager
+    def relay(self, name: str, stage: str, action: Callable[[], object]) -> Iterator[list[str]]:
+        """Yields options for logging in. A backup that uses them waits for the action before it enters that stage."""
         with socket.socket(socket.AF_UNIX) as listener:
             listener.bind(f"{name}.sock")
             listener.listen()
-            threading.Thread(target=self._relay, args=(listener, during, stage), daemon=True).start()
-            run("mariadb-backup", *self.login, f"--socket={os.path.abspath(name)}.sock", "--backup", f"--target-dir={name}",
-                *[f"--incremental-basedir={basis}"] * bool(basis))
+            threading.Thread(target=self._relay, args=(listener, action, stage), daemon=True).start()
+            yield [*self.login, f"--socket={os.path.abspath(name)}.sock"]
 
     def dump(self) -> Server:
         """Returns a new server that has loaded a dump of this one."""
@@ -137,13 +142,13 @@ class Server:
         new.sql("source binlog.sql")
         return new
 
-    def _relay(self, listener: socket.socket, during: Sequence[str], stage: str) -> None:
+    def _relay(self, listener: socket.socket, action: Callable[[], object], stage: str) -> None:
         with contextlib.suppress(OSError), listener.accept()[0] as tool, socket.socket(socket.AF_UNIX) as server:
-            threading.Thread(target=self._relay, args=(listener, during, stage), daemon=True).start()  # for the tool's next connection
+            threading.Thread(target=self._relay, args=(listener, action, stage), daemon=True).start()  # for the tool's next connection
             server.connect(f"{self.data}.sock")
             while data := (source := select.select([tool, server], [], [])[0][0]).recv(1 << 16):
-                if during and f"BACKUP STAGE {stage}".encode() in data:
-                    self.sql(*during)
+                if f"BACKUP STAGE {stage}".encode() in data:
+                    action()
                 (server if source is tool else tool).sendall(data)
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 import argparse
 import os
 import pwd
+import resource
 import subprocess
 import sys
 import tempfile
@@ -101,9 +102,33 @@ def backup_ignores_statistics(control: bool) -> Outcome:
     return backup_with_failed_write("mysql/global_priv.MAD" if control else "mysql/index_stats.MAD", in_all_threads=True)
 
 
+def backup_ignores_end_of_redo(control: bool) -> Outcome:
+    """The copy of the redo log can't grow for the last commit. In the control that commit is too large for one write."""
+    server = with_rows()
+    # The limit on the size of files is to stop no other file, so the redo log has to be the largest that is still written.
+    server.sql("CREATE TABLE filler ENGINE=InnoDB SELECT seq, REPEAT('x', 1000) FROM seq_1_to_2000")
+    rows = 100_000 if control else 200
+
+    def fill_disk_and_commit() -> None:
+        size = os.path.getsize("backup/ib_logfile0")
+        resource.prlimit(tool.pid, resource.RLIMIT_FSIZE, (size, size))
+        server.sql(f"INSERT INTO t SELECT seq FROM seq_101_to_{rows}")
+
+    with server.relay("backup", "BLOCK_COMMIT", fill_disk_and_commit) as login:
+        # Like Python, the tool ignores the signal of the limit, so that its write fails.
+        tool = subprocess.Popen(["mariadb-backup", *login, "--backup", "--target-dir=backup"], stderr=subprocess.PIPE,
+                                restore_signals=False)
+        if b"write to ib_logfile0 failed" not in tool.communicate()[1]:
+            raise Failed("no write of the redo log has met the limit")
+    if tool.returncode != 0:
+        return "the backup fails", "the backup fails"
+    return "the backup fails", f"the backup and its restore succeed, and the table of {rows} rows has {restore('backup').sql(COUNT)}"
+
+
 DEFECTS = {
     "mariadb-backup-last-write": backup_ignores_last_write,
     "mariadb-backup-statistics": backup_ignores_statistics,
+    "mariadb-backup-redo-is-cut": backup_ignores_end_of_redo,
     "mydumper-last-write": mydumper_last_write,
     "mydumper-rename": mydumper_ignores_rename,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
