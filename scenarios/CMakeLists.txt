@@ -151,6 +151,8 @@ holdfast_sampled_test(recipes_files SYSTEM sqlite COMMAND ${here}/recipes/comman
   SAMPLE sandbox_hides bare_tool cuts_the_list_short has_no_place missing_interpreter)
 holdfast_command_test(recipes_litestream LABELS scenario server litestream
   COMMAND env LITESTREAM_PREFIX=${systems}/litestream ${here}/recipes/commands_test.py ${holdfast} Litestream)
+holdfast_command_test(recipes_mysql LABELS nightly mysql
+  COMMAND env MYSQL_PREFIX=${systems}/mysql ${here}/recipes/commands_test.py ${holdfast} Mysql)
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
 holdfast_sampled_test(recipes_postgres SYSTEM postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres
   SAMPLE bare_sync)

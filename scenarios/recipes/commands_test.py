@@ -194,6 +194,20 @@ class Litestream(InFolder):
         self.assertIn("resembles the known defect litestream-lost-while-stopped", output)
 
 
+class Mysql(InFolder):
+    def test_a_server_that_is_killed_while_it_writes_the_backup_is_started_again(self) -> None:
+        programs = f"--programs={os.environ['MYSQL_PREFIX']}"
+        if not Path(os.environ["MYSQL_PREFIX"], "bin/mysqld").exists():
+            self.skipTest("mysql is not installed")
+        need_abilities(HOLDFAST, SANDBOX, DISK)
+        # Whether its client or its supervisor ends first is a race, so there are several kills.
+        kill = 'fault: KILL in_repository: true call { program: "mysqld" operation: "any-write" shape: ".new-#Z/data/*.ibd" nth: %d }'
+        calm = f"{BACKUP} is_calm: true"
+        (self.folder / "plan").write_text(plan(calm, *(f"{calm} {kill % nth}" for nth in range(1, 7))))
+        output = self.holdfast("run", "--recipe=mysql-clone", programs, "--plan=plan", "--strict", "--no-minimize", "--repeat=0")
+        self.assertRegex(output, "backup tool killed .*reported the failure 6 times")
+
+
 class Etcd(InFolder):
     def setUp(self) -> None:
         need_system(HOLDFAST, "etcd")

@@ -33,6 +33,7 @@ constexpr std::chrono::seconds kStruckArchivingMax(15);
 constexpr std::chrono::seconds kArchivingMax(6);
 // A fault that waits for the end of an archiving would not strike without it, and a count would lack operations.
 constexpr std::chrono::seconds kAwaitedArchivingMax(60);
+constexpr std::chrono::seconds kNodeEndMax(10);
 constexpr int kActionPollMs = 10;
 constexpr int kCheckpointsInAPause = 3;
 
@@ -58,6 +59,21 @@ absl::Time AwaitNextSecond(LiveSystem* system) {
   const absl::Time time = absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now()) + 1);
   while (absl::Now() < time + absl::Milliseconds(kActionPollMs)) system->channel().Run(kActionPollMs);
   return time;
+}
+
+// A fault can kill a server that writes its own backup. Its clients notice that before the process of its node has
+// ended, which may be a supervisor. Returns when the cluster serves or a node is down.
+void AwaitServiceOrEndOfNode(LiveSystem* system) {
+  Request usable;
+  usable.mutable_usable();
+  for (const auto give_up = ActionClock::now() + kNodeEndMax; ActionClock::now() < give_up;) {
+    for (uint32_t n = 1; n <= system->nodes().size(); ++n) {
+      if (!system->nodes().IsUp(n)) return;
+    }
+    const absl::Status status = system->Ask(usable).status();
+    if (status.ok() || absl::IsUnimplemented(status) || !system->channel().health().ok()) return;
+    system->channel().Run(kActionPollMs);
+  }
 }
 
 }  // namespace
@@ -320,7 +336,8 @@ absl::Status LoadedAction::Recover(DrillSite::Period* period) {
   absl::Status status;
   writer_.Drain(std::chrono::milliseconds(period->command.took_ms) + patience);
   seen.latest = drill_.action() == Drill::MARK_TIME ? seen.earliest : writer_.committed().size();
-  if (!seen.has_crashed) writer_.Commit(patience);
+  const bool is_refused = !seen.has_crashed && !writer_.Commit(patience) && !writer_.is_open();
+  if (is_refused && period->command.strike) AwaitServiceOrEndOfNode(&system_);
   for (uint32_t n = 1; n <= nodes.size(); ++n) {
     if (writer_.is_open() || writer_.may_still_change()) nodes.Kill(n);
     if (nodes.IsUp(n)) continue;
