@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Shows a defect of MySQL without Holdfast: defects.py DEFECT [--control].
 
-The programs are those in PATH. Servers live in a temporary directory, and listen only on a socket there. With --control, the one step
-that matters is left out or changed. The exit status is 1 if the defect shows, 0 if it does not, and 2 if the steps could not be
-carried out.
+The programs are those in PATH; a fault needs strace. Servers live in a temporary directory, and listen only on a socket there. With
+--control, the one step that matters is left out or changed. The exit status is 1 if the defect shows, 0 if it does not, and 2 if the
+steps could not be carried out.
 """
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 Outcome = tuple[str, str]  # what was expected, and what came out
 cleanup = contextlib.ExitStack()  # It ends the servers.
@@ -37,16 +37,16 @@ def run(*words: str, text: str = "") -> str:
 class Server:
     """A running server. If its directory does not exist, it is a new one with the empty database `d`."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, under: Sequence[str] = ()) -> None:
         data, is_new = os.path.abspath(name), not os.path.exists(name)
         self.login = ["--no-defaults", "--user=root", f"--socket={data}.sock"]
         words = ["mysqld", "--no-defaults", f"--user={getpass.getuser()}", f"--datadir={data}", "--innodb-redo-log-capacity=32M"]
         if is_new:
             run(*words, "--initialize-insecure")
-        process = subprocess.Popen([*words, "--skip-networking", "--mysqlx=OFF", f"--socket={data}.sock", f"--log-error={data}.log",
-                                    "--plugin-load-add=mysql_clone.so"], stderr=subprocess.DEVNULL)
-        cleanup.callback(process.wait)
-        cleanup.callback(process.kill)
+        self._process = subprocess.Popen([*under, *words, "--skip-networking", "--mysqlx=OFF", f"--socket={data}.sock",
+                                          f"--log-error={data}.log", "--plugin-load-add=mysql_clone.so"], stderr=subprocess.DEVNULL)
+        cleanup.callback(self._process.wait)
+        cleanup.callback(self._process.kill)
         self.wait_for("SELECT 1")
         if is_new:
             self.sql("CREATE DATABASE d")
@@ -65,7 +65,7 @@ class Server:
     def wait_for(self, condition: str) -> None:
         deadline = time.monotonic() + WAIT_S_MAX
         while self.answer(condition) != "1":
-            if time.monotonic() > deadline:
+            if time.monotonic() > deadline or self._process.poll() is not None:
                 raise Failed(f"this does not come true: {condition}")
             time.sleep(0.02)
 
@@ -98,6 +98,24 @@ def clone_keeps_directory(control: bool) -> Outcome:
     return server.answer("CREATE DATABASE d"), clone.answer("CREATE DATABASE d")
 
 
+def clone_keeps_marker(control: bool) -> Outcome:
+    """The removal of the file that marks a clone as unfinished fails. In the control it succeeds."""
+    strace = ["strace", "--daemonize", "--follow-forks", "--quiet=all", "--output=calls", "--trace=/^unlink",
+              f"--trace-path={os.path.abspath('clone/#clone/#status_in_progress')}", *["--inject=/^unlink:error=EIO"] * (not control)]
+    server = Server("data", under=strace)
+    expected = "the clone fails, or a server starts on it"
+    if server.answer(f"CLONE LOCAL DATA DIRECTORY = '{os.path.abspath('clone')}'") != "ok":
+        return expected, expected
+    try:
+        Server("clone")
+    except Failed:
+        with open("clone.log", encoding="utf-8") as log:
+            if "Incomplete cloned data directory" not in log.read():
+                raise
+        return expected, "the clone succeeds, and a server refuses it: Incomplete cloned data directory"
+    return expected, expected
+
+
 def dump_adds_default(control: bool) -> Outcome:
     """A column that may be NULL loses its default before a dump. In the control it keeps it."""
     server = Server("data")
@@ -115,6 +133,7 @@ def dump_rounds_float(control: bool) -> Outcome:
 
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "clone-keeps-directory": clone_keeps_directory,
+    "clone-keeps-marker": clone_keeps_marker,
     "dump-adds-default": dump_adds_default,
     "dump-rounds-float": dump_rounds_float,
 }
