@@ -17,6 +17,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
+from pathlib import Path
 
 Outcome = tuple[str, str]  # what was expected, and what came out
 cleanup = contextlib.ExitStack()  # It ends the servers.
@@ -104,14 +105,17 @@ def clone_keeps_marker(control: bool) -> Outcome:
               f"--trace-path={os.path.abspath('clone/#clone/#status_in_progress')}", *["--inject=/^unlink:error=EIO"] * (not control)]
     server = Server("data", under=strace)
     expected = "the clone fails, or a server starts on it"
-    if server.answer(f"CLONE LOCAL DATA DIRECTORY = '{os.path.abspath('clone')}'") != "ok":
+    try:
+        server.sql(f"CLONE LOCAL DATA DIRECTORY = '{os.path.abspath('clone')}'")
+    except Failed:
+        if "INJECTED" not in Path("calls").read_text():
+            raise
         return expected, expected
     try:
         Server("clone")
     except Failed:
-        with open("clone.log", encoding="utf-8") as log:
-            if "Incomplete cloned data directory" not in log.read():
-                raise
+        if "Incomplete cloned data directory" not in Path("clone.log").read_text():
+            raise
         return expected, "the clone succeeds, and a server refuses it: Incomplete cloned data directory"
     return expected, expected
 
