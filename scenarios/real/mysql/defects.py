@@ -72,7 +72,9 @@ class Server:
 
     def clone(self, *during: str) -> Server:
         """Returns a server on a clone of this one. The statements are sent while the clone copies files."""
-        self.sql(f"SET GLOBAL clone_max_data_bandwidth = {4 if during else 0}")
+        if during:
+            # The limit first acts after a tenth of a second, in which a quick machine copies all files of a new server.
+            self.sql("CREATE TABLESPACE ballast AUTOEXTEND_SIZE = 512M", "SET GLOBAL clone_max_data_bandwidth = 4")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             cloning = pool.submit(self.sql, f"CLONE LOCAL DATA DIRECTORY = '{os.path.abspath('clone')}'")
             if during:
