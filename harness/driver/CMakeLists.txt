@@ -23,7 +23,7 @@ holdfast_library(holdfast_driver
   SRCS host/driver_channel.cc host/live_system.cc host/private_network.cc host/readiness.cc host/run_guard.cc host/system_nodes.cc host/user_backup.cc
        host/server_files.cc host/start_gate.cc recipe/recipe.cc sandbox/command_output.cc
        sandbox/file_checkpoint.cc sandbox/file_view.cc sandbox/folder_changes.cc sandbox/sandbox.cc sandbox/script_files.cc
-       sandbox/script_secrets.cc sandbox/user_command.cc
+       sandbox/script_secrets.cc sandbox/user_command.cc sandbox/volatile_files.cc
        stage/sent_messages.cc stage/stage.cc stage/staged_machine.cc
   DEPS holdfast_stage_proto holdfast_command_watch holdfast_secrets holdfast_driver_proto holdfast_recipe_proto holdfast_plan holdfast_process_family holdfast_programs holdfast_mounted_disk absl::status absl::statusor absl::strings
   COLD)

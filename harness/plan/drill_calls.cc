@@ -50,7 +50,8 @@ std::optional<DiskOperation> OperationOf(const Drill::Call& call) {
 
 bool IsSystemCall(const Drill::Call& call) {
   const std::string& name = call.operation();
-  return name == kRequestCall || name == kOpenDataCall || name == kPipeCall || name == kAppendElsewhereCall;
+  return name == kRequestCall || name == kOpenDataCall || name == kReadDataCall || name == kPipeCall ||
+         name == kAppendElsewhereCall;
 }
 
 bool Matches(const Drill::Call& pattern, const Drill::Call& counted) {

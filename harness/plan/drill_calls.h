@@ -21,6 +21,7 @@ namespace holdfast::plan {
 inline constexpr char kAnyWriteCall[] = "any-write";
 inline constexpr char kRequestCall[] = "request";
 inline constexpr char kOpenDataCall[] = "open-data";
+inline constexpr char kReadDataCall[] = "read-data";
 inline constexpr char kPipeCall[] = "pipe";
 inline constexpr char kAppendElsewhereCall[] = "append-elsewhere";
 

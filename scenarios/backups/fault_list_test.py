@@ -50,6 +50,21 @@ class Scripts(unittest.TestCase):
         save = f"[ ! -e $S/lock ] || exit 0; touch $S/lock; {DUMP} >$S/part; mv $S/part $S/db.gz; rm $S/lock"
         self.assertIn("too old", self.verdict(1, save, "$S/db.gz").replace("-", " "))
 
+    def test_a_lock_that_only_a_trap_removes_is_found(self) -> None:
+        lock = f"/var/tmp/{self.top.name}.lock"
+        save = f"mkdir {lock} || exit 0; trap 'rmdir {lock}' EXIT; ({DUMP}) >$S/part; mv $S/part $S/db.gz"
+        self.assertIn("the whole command was killed", self.verdict(1, save, "$S/db.gz"))
+
+    def test_a_copy_that_is_read_whole_before_it_is_written_is_torn(self) -> None:
+        save = """[[ $(sqlite3 "$SQLITE_DATABASE" '.timeout 10000' 'PRAGMA wal_checkpoint(TRUNCATE)') == 0* ]]
+            copy=$(mktemp); cp "$SQLITE_DATABASE" $copy; gzip -1 <$copy >$HOLDFAST_BACKUP/db.gz"""
+        self.assertIn("cp stood still amid a file", self.verdict(1, save, "$HOLDFAST_BACKUP/db.gz"))
+
+    def test_a_temporary_folder_is_full_while_the_backups_have_room(self) -> None:
+        save = """copy=$(mktemp); sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"
+            dd if=$copy of=$copy.2 || [ $? = 1 ]; gzip -1 <$copy.2 >$HOLDFAST_BACKUP/db.gz"""
+        self.assertIn("the disk was full when dd wrote", self.verdict(1, save, "$HOLDFAST_BACKUP/db.gz"))
+
     def test_a_rotation_that_removes_the_newest_backup_is_found(self) -> None:
         save = f"{DUMP} >$S/part; mv $S/part $S/$(date +%s).gz; ls $S/*.gz | tail -n +6 | xargs -r rm"
         self.assertIn("too old", self.verdict(1, save, '"$(ls $S/*.gz | tail -n 1)"', "--faults=none").replace("-", " "))
@@ -143,6 +158,13 @@ class Recipes(unittest.TestCase):
             [ $by_id = $by_flock ] || rm "$HOLDFAST_REPOSITORY"/*.gz
             [ $by_flock = free ]; echo $$ >pid; cd "$HOLDFAST_REPOSITORY"; name=""")
         self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "3 struck, 3 pass")
+
+    def test_a_power_loss_removes_a_lock_only_from_memory(self) -> None:
+        self.change("backup", "name=", f"lock=/var/tmp/{self.top.name}.lock; mkdir $lock || rm *.gz; name=")
+        self.change("backup", "echo $name.gz", "rmdir $lock; echo $name.gz")
+        self.call(1, "enumerate", "--folders=0", "--fault=POWER")
+        self.change("backup", "/var/tmp/", "/run/lock/")
+        self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=POWER"), r" ([1-9]) struck, \1 pass")
 
     def test_a_script_finds_and_signals_only_its_own_processes(self) -> None:
         self.change("backup", "name=", """trap 'trap "" TERM; kill 0' EXIT

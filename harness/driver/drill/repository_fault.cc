@@ -36,6 +36,9 @@ RepositoryFault::RepositoryFault(LiveSystem* system, const RepositoryDisk* repos
       options_(std::move(options)),
       disk_(options_.disk != nullptr ? options_.disk : repository->disk()) {
   if (!options_.call || disk_ == nullptr) return;
+  if (options_.fault == plan::Drill::POWER && system->sandbox() != nullptr) {
+    volatile_files_.emplace(system->sandbox()->view().memory);
+  }
   const plan::Drill::Call& call = *options_.call;
   const process::CallKind kind{.program = call.program(),
                                .operation = plan::OperationOf(call).value_or(faults::DiskOperation::kAny),
@@ -90,7 +93,7 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
     case Drill::IO_ERROR:
       return status_.Update(disk_->Release(CallFate::kIoError));
     case Drill::KILL:
-      return status_.Update(KillCaller(held.process, *disk_, is_after));
+      return place.kills_all() ? KillCommand() : status_.Update(KillCaller(held.process, *disk_, is_after));
     case Drill::POWER:
       return CutPower(is_after ? CallFate::kGoOn : CallFate::kDiskDead);
     default:
@@ -102,6 +105,14 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
       status_.Update(disk_->Release(CallFate::kGoOn));
       StandStill();
   }
+}
+
+// All stop first, so that no shell runs its trap. The operation goes on, since its caller may be the server.
+void RepositoryFault::KillCommand() {
+  const ProcessFamily command = system_->user_backup()->Family();
+  command.Signal(SIGSTOP);
+  status_.Update(disk_->Release(process::CallFate::kGoOn));
+  command.End(kDeathMsMax);
 }
 
 void RepositoryFault::StandStill() {
@@ -123,6 +134,7 @@ void RepositoryFault::CutPower(process::CallFate held) {
   command.End(kDeathMsMax);
   for (uint32_t n = 1; n <= nodes.size(); ++n) nodes.Kill(n);
   status_.Update(repository_->LosePower(options_.salt));
+  if (volatile_files_) status_.Update(volatile_files_->Lose());
   if (!strike_) strike_ = {.fault = options_.fault, .action = options_.action};
   strike_->file_system = repository_->model_name();
   has_cut_power_ = true;

@@ -2,10 +2,10 @@
 //
 // Fault model. FULL_DISK and LAST_WRITE fill the disk for a second or two, and SERVER_DISK_FULL does so with the disk
 // of a server. IO_ERROR fails the operation, and a file that could not be read stays so until the action ends. KILL
-// kills the caller. POWER stops all commands and servers at one instant, kills them, and takes from the repository what
-// was not synced; the servers' own files lose nothing. These two come either before or right after an operation that
-// changes a name. PAUSE, TWICE, EXPIRY and CHANGES stop the command for a while, after the operation or
-// before the opening of a file.
+// kills the caller, or else the whole command. POWER stops all commands and servers at one instant, kills them, and
+// takes from the repository what was not synced; the servers' own files lose nothing, but what was made in /run and
+// /dev/shm meanwhile is gone. These two come either before or right after an operation that changes a name. PAUSE,
+// TWICE, EXPIRY and CHANGES stop the command for a while, after the operation or before the opening of a file.
 //
 // Thread rule: that of LiveSystem.
 
@@ -20,6 +20,7 @@
 #include "harness/cluster/strike.h"
 #include "harness/driver/drill/repository_disk.h"
 #include "harness/driver/host/live_system.h"
+#include "harness/driver/sandbox/volatile_files.h"
 #include "harness/plan/plan.pb.h"
 
 namespace holdfast::driver {
@@ -54,11 +55,13 @@ class RepositoryFault {
  private:
   using Clock = std::chrono::steady_clock;
   void StrikeAt(const process::HeldCall& held);
+  void KillCommand();
 
   LiveSystem* const system_;
   const RepositoryDisk* const repository_;
   const Options options_;
   const process::MountedDisk* const disk_;
+  std::optional<VolatileFiles> volatile_files_;  // of POWER in a sandbox
   absl::Status status_;
   bool is_waiting_ = false;
   std::optional<Clock::time_point> heal_at_;

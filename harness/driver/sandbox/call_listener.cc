@@ -22,7 +22,7 @@ constexpr uint32_t kArchitecture = AUDIT_ARCH_AARCH64;
 #else
 constexpr uint32_t kArchitecture = AUDIT_ARCH_X86_64;
 #endif
-// The syncs come first.
+// The syncs come first, and the reads last.
 constexpr std::array kWatchedCalls = {
     SYS_sync,     SYS_syncfs,     SYS_connect,    SYS_sendto,    SYS_sendmsg,
     SYS_openat,   SYS_openat2,    SYS_write,      SYS_writev,    SYS_pwrite64,
@@ -31,8 +31,10 @@ constexpr std::array kWatchedCalls = {
 #ifdef SYS_open
     SYS_open,     SYS_rename,     SYS_link,
 #endif
+    SYS_read,     SYS_pread64,
 };
 constexpr uint8_t kSyncCalls = 2;
+constexpr uint8_t kReadCalls = 2;
 // The listener is passed on with sendmsg(), which must not wait for it. That call has this sixth argument, which it
 // does not use.
 constexpr uint32_t kUnwatchedMark = 0x686f6c64;
@@ -93,7 +95,8 @@ int InstallFilter(uint8_t count) {
 }  // namespace
 
 void ExposeCalls(ExposedCalls calls, int socket) {
-  const int listener = InstallFilter(calls == ExposedCalls::kSyncs ? kSyncCalls : kWatchedCalls.size());
+  const uint8_t unwatched = calls == ExposedCalls::kAllButReads ? kReadCalls : 0;
+  const int listener = InstallFilter(calls == ExposedCalls::kSyncs ? kSyncCalls : kWatchedCalls.size() - unwatched);
   if (listener < 0) return;
   ioctl(listener, kSetListenerFlags, kWakesOnSameProcessor);
   FileMessage message;

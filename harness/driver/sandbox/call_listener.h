@@ -10,8 +10,9 @@
 namespace holdfast::driver {
 
 enum class ExposedCalls : uint8_t {
-  kSyncs,  // sync() and syncfs(), which the kernel does not pass on to Holdfast's disk
-  kAll,    // also those that CommandWatch counts
+  kSyncs,        // sync() and syncfs(), which the kernel does not pass on to Holdfast's disk
+  kAllButReads,  // also those that CommandWatch counts, apart from read() and pread()
+  kAll,
 };
 
 // From now on these calls of this process and of its descendants wait for a listener, which is sent over the socket.

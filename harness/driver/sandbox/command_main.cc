@@ -97,12 +97,14 @@ void AwaitFilters() {
   }
   if (argv[kApart][0] == '1') process::ChooseProcessIds(process::ProcessIds::kOfCommands);
   if (argv[kApart][0] != '0' && !process::MountOwnProc()) GiveUp("mounting /proc");
-  for (const auto& [source, target] : CommandWatch::Options::FromText(argv[kOptions]).mounts) {
+  const CommandWatch::Options options = CommandWatch::Options::FromText(argv[kOptions]);
+  for (const auto& [source, target] : options.mounts) {
     if (access(source.c_str(), F_OK) != 0) continue;
     if (mount(source.c_str(), target.c_str(), nullptr, MS_BIND, nullptr) != 0) GiveUp(target.c_str());
   }
   const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  ExposeCalls(argv[kWatched][0] == '1' ? ExposedCalls::kAll : ExposedCalls::kSyncs, to_watch);
+  const ExposedCalls watched = options.sees_reads ? ExposedCalls::kAll : ExposedCalls::kAllButReads;
+  ExposeCalls(argv[kWatched][0] == '1' ? watched : ExposedCalls::kSyncs, to_watch);
   close(to_watch);
   // `kill 0` must reach neither Holdfast nor this process. Without a sandbox, sudo may need the terminal.
   sigset_t blocked;

@@ -51,7 +51,8 @@ bool IsStream(const CallingThread& thread, int socket, bool breaks_it) {
 
 std::string CommandWatch::Options::Text() const {
   std::ostringstream text;
-  text << pace << ' ' << static_cast<int>(fault) << ' ' << ordinal << ' ' << static_cast<int>(listing);
+  text << pace << ' ' << static_cast<int>(fault) << ' ' << ordinal << ' ' << static_cast<int>(listing) << ' '
+       << sees_reads;
   for (const std::string& word : {kind.program, kind.operation, kind.shape, data_prefix, spared_prefix})
     text << ' ' << std::quoted(word);
   text << ' ' << mounts.size();
@@ -65,8 +66,9 @@ CommandWatch::Options CommandWatch::Options::FromText(const std::string& text) {
   int fault = 0;
   int listing = 0;
   std::istringstream words(text);
-  words >> options.pace >> fault >> options.ordinal >> listing >> std::quoted(options.kind.program) >>
-      std::quoted(options.kind.operation) >> std::quoted(options.kind.shape) >> std::quoted(options.data_prefix);
+  words >> options.pace >> fault >> options.ordinal >> listing >> options.sees_reads >>
+      std::quoted(options.kind.program) >> std::quoted(options.kind.operation) >> std::quoted(options.kind.shape) >>
+      std::quoted(options.data_prefix);
   size_t mounts = 0;
   words >> std::quoted(options.spared_prefix) >> mounts;
   options.mounts.resize(mounts);
@@ -144,6 +146,10 @@ int CommandWatch::OnCall(const seccomp_notif& call) {
     case SYS_openat2:
       OnOpen(thread, file(0), argument[1]);
       return 0;
+    case SYS_read:
+    case SYS_pread64:
+      OnRead(thread, file(0), call.data.nr == SYS_read ? -1 : static_cast<int64_t>(argument[3]));
+      return 0;
     case SYS_exit_group: {
       uint64_t& highest = statuses_[thread.Program()];
       highest = std::max<uint64_t>(highest, argument[0] & 0xff);
@@ -165,13 +171,25 @@ int CommandWatch::OnCall(const seccomp_notif& call) {
   }
 }
 
-void CommandWatch::OnOpen(const CallingThread& thread, int folder, uint64_t path_address) {
-  const std::string path = thread.PathAt(folder, path_address);
+bool CommandWatch::IsOfDatabase(const std::string& path) const {
   const auto is_below = [&path](const auto& mount) {
     return (std::filesystem::path(path).lexically_normal() / "").string().starts_with(mount.second + "/");
   };
-  if (path.empty() || (!path.starts_with(options_.data_prefix) && std::ranges::none_of(options_.mounts, is_below)))
-    return;
+  return !path.empty() && (path.starts_with(options_.data_prefix) || std::ranges::any_of(options_.mounts, is_below));
+}
+
+// A pause before the first byte of a file or after its last one can't tear it.
+void CommandWatch::OnRead(const CallingThread& thread, int file, int64_t offset) {
+  if (!IsOfDatabase(thread.PathOf(file))) return;
+  const std::optional<struct stat> info = thread.Info(file);
+  if (!info || !S_ISREG(info->st_mode)) return;
+  const int64_t position = thread.Position(file, *info, offset);
+  if (position == 0 || position >= info->st_size) return;
+  if (Count({thread.Program(), "read-data", "*"})) has_struck_ = Strike(thread, -1);
+}
+
+void CommandWatch::OnOpen(const CallingThread& thread, int folder, uint64_t path_address) {
+  if (!IsOfDatabase(thread.PathAt(folder, path_address))) return;
   OnStep(thread, -1, /*is_connection=*/false, Count({thread.Program(), "open-data", "*"}));
 }
 
@@ -235,10 +253,12 @@ int CommandWatch::OnWrite(const CallingThread& thread, Output output, const stru
   const Operation wanted = options_.fault == CommandFault::kFullDisk ? kLongWrite : kShortWrite;
   if (options_.kind.operation.empty()) is_due = operation == wanted && counts_[operation] >= options_.ordinal;
   if (is_due && !std::exchange(has_struck_, true)) {
+    // The error of a later step on another file system would hide that this one was overlooked.
+    if (!options_.kind.operation.empty()) full_ = info.st_dev;
     Send({"struck", thread.Program(), std::filesystem::path(thread.PathOf(output.file)).filename(),
           std::to_string(offset)});
   }
-  return has_struck_ ? ENOSPC : 0;
+  return has_struck_ && full_.value_or(info.st_dev) == info.st_dev ? ENOSPC : 0;
 }
 
 void CommandWatch::OnStep(const CallingThread& thread, int socket, bool is_connection, bool is_due) {

@@ -7,7 +7,8 @@
 //
 // Fault model. kCrash, kCut, kKill and kPause strike at a step. kFullDisk strikes at a write of at least a page that
 // makes a file grow, and kLastWrite at a shorter one; from then on every such write fails with ENOSPC. With a kind of
-// call, each fault strikes at that instead. Writes through mapped memory and io_uring are not seen.
+// call, each fault strikes at that instead, and only the file system of that write is full. Reads and writes through
+// mapped memory and io_uring are not seen.
 //
 // The watch lives in the program holdfast-command, and sends packets to Holdfast, whose words end with NUL bytes. After
 // "hold" or "strike" it waits for one byte, which is '1' if that was done. It sends "struck PROGRAM FILE NUMBER" when
@@ -61,6 +62,7 @@ class CommandWatch {
     uint64_t ordinal = 0;  // The fault strikes at this of the operations that it can strike, counted from 1.
     SystemCallKind kind = {};
     Listing listing = Listing::kAsStored;
+    bool sees_reads = false;             // Otherwise there is no kind "read-data", and reads cost nothing.
     std::string data_prefix = {};        // The paths of the database's files begin with it.
     std::vector<std::string> disk = {};  // as for AnswerWholeSync
     DataMounts mounts = {};
@@ -91,6 +93,8 @@ class CommandWatch {
   int OnOutput(const CallingThread& thread, Output output);
   int OnWrite(const CallingThread& thread, Output output, const struct stat& info);
 
+  bool IsOfDatabase(const std::string& path) const;
+  void OnRead(const CallingThread& thread, int file, int64_t offset);
   void OnOpen(const CallingThread& thread, int folder, uint64_t path_address);
   void OnMove(const std::filesystem::path& from, const std::filesystem::path& to);
   void OnRequest(const CallingThread& thread, int socket, ino_t inode);
@@ -108,6 +112,7 @@ class CommandWatch {
   const Options options_;
   std::array<struct stat, 2> messages_ = {};
   std::optional<dev_t> disk_;
+  std::optional<dev_t> full_;            // nullopt: a full disk fills all file systems
   std::array<uint64_t, 3> counts_ = {};  // by Operation
   std::map<SystemCallKind, uint64_t> kinds_;
   // The sockets that were connected, each with the shape of its requests from the first of these on.

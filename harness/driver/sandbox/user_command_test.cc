@@ -112,6 +112,16 @@ TEST_F(UserCommandTest, TheCommandWaitsForHoldfastAtFilesOfTheDatabase) {
   EXPECT_THAT(requests_, Contains(UserCommand::Request::kHold));
 }
 
+TEST_F(UserCommandTest, TheCommandWaitsOnlyAtReadsThatCanTearAFileOfTheDatabase) {
+  for (const char* name : {"data/a", "other"}) Write(name, std::string(300, 'a'));
+  const std::string script = "dd bs=100 <other; dd bs=100 <data/a; dd bs=300 <data/a";
+  const auto command =
+      Run(script, {.fault = CommandFault::kPause, .ordinal = 2, .kind = {"dd", "read-data", "*"}, .sees_reads = true});
+  EXPECT_THAT(KindsOf(*command), Contains("dd read-data * 2"));
+  EXPECT_THAT(requests_, Contains(UserCommand::Request::kStrike).Times(1));
+  EXPECT_THAT(KindsOf(*Run(script, {})), Not(Contains(HasSubstr("read-data"))));
+}
+
 TEST_F(UserCommandTest, AFolderListsAllOfItsNamesInTheOrderThatIsAskedFor) {
   for (const char* name : {"few/b", "few/c", "few/a"}) Write(name, "");
   Run("ls -U few", {.listing = CommandWatch::Listing::kAscending});

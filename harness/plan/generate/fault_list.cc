@@ -54,6 +54,7 @@ struct FaultRule {
   bool is_after = false;  // as in Drill::Call
   // Programs often overlook this error, and each kind of file may have its own code for it.
   bool is_often_overlooked = false;
+  bool kills_all = false;  // as in Drill::Call
 };
 
 // The mistakes that are most common come first. A request that comes first or last has no data behind it, so requests
@@ -73,6 +74,8 @@ constexpr std::array kWriterRules = {
     FaultRule{.fault = Drill::IO_ERROR, .operation = "close", .is_often_overlooked = true},
     FaultRule{Drill::IO_ERROR, "sync"},
     FaultRule{Drill::IO_ERROR, "rename"},
+    FaultRule{
+        .fault = Drill::KILL, .operation = kAnyWriteCall, .occurrences = kMiddle, .is_once = true, .kills_all = true},
     FaultRule{Drill::KILL, "rename", kFirst},
     FaultRule{.fault = Drill::KILL, .operation = "rename", .occurrences = kLast, .is_after = true},
     FaultRule{.fault = Drill::KILL, .operation = "unlink", .is_after = true},
@@ -92,6 +95,7 @@ constexpr std::array kWriterRules = {
     FaultRule{Drill::IO_ERROR, "sync-directory"},
     FaultRule{Drill::PAUSE, kRequestCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::PAUSE, kOpenDataCall, kMiddle, /*is_once=*/true},
+    FaultRule{Drill::PAUSE, kReadDataCall, kMiddle},
     FaultRule{Drill::PAUSE, kAnyWriteCall, kFirst, /*is_once=*/true},
     FaultRule{Drill::CHANGES, kAnyWriteCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::CHANGES, kRequestCall, Occurrences(kMiddle | kLast)},
@@ -177,7 +181,7 @@ bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure&
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
   if (rule.fault == Drill::CHANGES && !procedure.allows_ddl && !rule.is_once) return false;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
-  const bool is_only_of_backups = rule.fault == Drill::CRASH || StandsStill(rule.fault);
+  const bool is_only_of_backups = rule.fault == Drill::CRASH || StandsStill(rule.fault) || rule.kills_all;
   return !is_only_of_backups || action == Drill::BACKUP || action == Drill::RESTORE;
 }
 
@@ -242,6 +246,7 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   *drill->mutable_call() = kind;
   drill->mutable_call()->set_nth(NthOf(kind.nth(), permille));
   if (rule.fault == Drill::KILL || rule.fault == Drill::POWER) drill->mutable_call()->set_is_after(rule.is_after);
+  drill->mutable_call()->set_kills_all(rule.kills_all);
   if (rule.fault == Drill::POWER) step.set_salt(rule.is_after ? kLosesData : kLosesAll);
   if (restores && rule.fault == Drill::EXPIRY) step.set_salt(0);  // It chooses the backup that expires.
   if (rule.fault != Drill::CHANGES) return step;
@@ -397,6 +402,8 @@ std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set
     for (const FaultRule& rule : restores ? std::span<const FaultRule>(kRestoreRules) : kWriterRules) {
       if (!counted.possible.contains(rule.fault) || !Applies(rule, drill.action(), procedure_)) continue;
       const bool has_nights = counted.failed_nights > 0;
+      // A stage can't tell whether an operator would restore what a killed script has left under its final name.
+      if (has_nights && rule.kills_all) continue;
       const std::vector<Drill::Call> all =
           KindsOf(rule.operation, calls, KindsMaxOf(rule, is_first_set && !restores, has_nights && !restores));
       if (all.empty()) continue;
@@ -592,7 +599,7 @@ std::string EntryText(const ListEntry& entry) {
     if (restores) absl::StrAppend(&text, " ", Drill::Target_Name(drill.target()));
     if (drill.action() == Drill::BACKUP && !drill.is_calm()) absl::StrAppend(&text, " at pace ", drill.pace());
     if (fault == Drill::NO_FAULT) continue;
-    absl::StrAppend(&text, " ", Drill::Fault_Name(fault));
+    absl::StrAppend(&text, " ", Drill::Fault_Name(fault), drill.call().kills_all() ? " of all" : "");
     const char* const side = drill.call().is_after()           ? " after "
                              : StandsStillBefore(drill.call()) ? " before "
                                                                : " at ";

@@ -119,6 +119,10 @@ absl::Status CheckDrillFaults(const Drill& drill) {
   if (drill.has_call() && (drill.call().nth() == 0 || (!OperationOf(drill.call()) && !IsSystemCall(drill.call())))) {
     return faults::Refuse("the call needs an operation such as rename, and an nth from 1");
   }
+  if (drill.call().kills_all() &&
+      (drill.action() != Drill::BACKUP || drill.fault() != Drill::KILL || IsSystemCall(drill.call()))) {
+    return faults::Refuse("kills_all needs the fault KILL of a backup, at an operation on the repository");
+  }
   return absl::OkStatus();
 }
 
@@ -144,7 +148,8 @@ class DrillKind final : public StepKind {
 
   std::string Text(const Step& step, faults::Words /*words*/) const override {
     const Drill& drill = step.drill();
-    const auto during = [](Drill::Fault fault) -> std::string {
+    const auto during = [&drill](Drill::Fault fault) -> std::string {
+      if (fault == Drill::KILL && drill.call().kills_all()) return " (the whole command is killed meanwhile)";
       if (fault == Drill::POWER_AFTER) return " (the power goes right afterwards)";
       return fault == Drill::NO_FAULT ? "" : absl::StrCat(" (", DrillFaultText(fault), " meanwhile)");
     };

@@ -56,6 +56,7 @@ std::string StrikeOnDiskText(const std::string& operation, const Strike& strike)
     case Drill::IO_ERROR:
       return absl::StrCat(operation, by, " failed");
     case Drill::KILL:
+      if (strike.place && strike.place->kills_all()) return absl::StrCat("the whole command was killed ", when, by);
       return absl::StrCat(strike.program, " was killed ", when);
     case Drill::POWER:
       return absl::StrCat("the power went ", when, by, " (", strike.file_system, ")");
@@ -64,11 +65,20 @@ std::string StrikeOnDiskText(const std::string& operation, const Strike& strike)
   }
 }
 
+// Only connections, requests and the opening of the database's files count as steps.
+std::string MomentText(const Strike& strike) {
+  const std::string operation = strike.place ? strike.place->operation() : "";
+  if (operation == plan::kReadDataCall) return " amid a file of the database";
+  if (operation == plan::kPipeCall) return " at a write to a pipe";
+  if (operation == plan::kAppendElsewhereCall) return " at a write to a file";
+  return absl::StrCat(" at step ", strike.number, " of the command");
+}
+
 }  // namespace
 
 std::string StrikeText(const Strike& strike) {
   if (strike.operation) return StrikeOnDiskText(OperationText(*strike.operation, strike), strike);
-  const std::string when = absl::StrCat(" at step ", strike.number, " of the command");
+  const std::string when = MomentText(strike);
   switch (strike.fault) {
     case Drill::POWER_AFTER:
       return absl::StrCat("the power went right after ",

@@ -25,7 +25,7 @@ class Failure:
             self.program.endswith("-cli") and self.facts["kind"] == "CUT")
         self.shape: str = place.get("shape", "")  # of its file
         self.is_of_write = place.get("operation") in ("any-write", "append", "append-elsewhere", "create", "close", "rename", "link")
-        self.fault = re.sub(r",? at (step \d+ of the command|byte \d+)", "", self.facts.get("fault", ""))
+        self.fault = re.sub(r",? at (step \d+ of the command|byte \d+|a write to a (file|pipe)$)", "", self.facts.get("fault", ""))
         self.outlasts_failed_night = self.failed_nights > 1 or (self.failed_nights > 0 and not self.fault)
         self.summary: str = violation["summary"]
         # It says what is wrong with the restored database, without a word about the fault.

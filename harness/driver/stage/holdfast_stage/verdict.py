@@ -151,6 +151,7 @@ def _not_tested(stage: Stage, backups: dict[str, Any], command: str, is_finished
     has_login = stage.system != "sqlite"
     cases = {"the other faults, so further mistakes may show": not is_finished,
              "a program that is killed": is_finished and "backup tool killed" in untested,
+             "a kill of the whole script": is_finished,
              "faults whose operations did not come again": backups["list"]["not_struck"],
              "the real login and its privileges": has_login,
              "accounts (--covers=server)": has_login and stage.covers != "server",
