@@ -53,12 +53,10 @@ class Scripts(unittest.TestCase):
     def test_a_lock_that_only_a_trap_removes_is_found(self) -> None:
         lock = f"/var/tmp/{self.top.name}.lock"
         save = f"mkdir {lock} || exit 0; trap 'rmdir {lock}' EXIT; ({DUMP}) >$S/part; mv $S/part $S/db.gz"
-        self.assertIn("the whole command was killed", self.verdict(1, save, "$S/db.gz"))
-
-    def test_a_copy_that_is_read_whole_before_it_is_written_is_torn(self) -> None:
-        save = """[[ $(sqlite3 "$SQLITE_DATABASE" '.timeout 10000' 'PRAGMA wal_checkpoint(TRUNCATE)') == 0* ]]
-            copy=$(mktemp); cp "$SQLITE_DATABASE" $copy; gzip -1 <$copy >$HOLDFAST_BACKUP/db.gz"""
-        self.assertIn("cp stood still amid a file", self.verdict(1, save, "$HOLDFAST_BACKUP/db.gz"))
+        (self.top / "save.sh").write_text(save)
+        # Its processes have none of Holdfast's variables.
+        as_cron = f'exec env -i S=$S SQLITE_DATABASE="$SQLITE_DATABASE" PATH="$PATH" bash -euo pipefail {self.top}/save.sh'
+        self.assertIn("the whole command was killed", self.verdict(1, as_cron, "$S/db.gz"))
 
     def test_a_temporary_folder_is_full_while_the_backups_have_room(self) -> None:
         save = """copy=$(mktemp); sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"
@@ -158,6 +156,10 @@ class Recipes(unittest.TestCase):
             [ $by_id = $by_flock ] || rm "$HOLDFAST_REPOSITORY"/*.gz
             [ $by_flock = free ]; echo $$ >pid; cd "$HOLDFAST_REPOSITORY"; name=""")
         self.assertRegex(self.call(0, "enumerate", "--folders=0", "--fault=TWICE"), "3 struck, 3 pass")
+
+    def test_a_copy_that_is_read_whole_before_it_is_written_is_torn(self) -> None:
+        self.change("backup", '".backup $copy"', """'PRAGMA wal_checkpoint(TRUNCATE)' >&2; cp "$SQLITE_DATABASE" $copy""")
+        self.assertIn("PAUSE at cp read-data", self.call(1, "enumerate", "--folders=0", "--fault=PAUSE"))
 
     def test_a_power_loss_removes_a_lock_only_from_memory(self) -> None:
         self.change("backup", "name=", f"lock=/var/tmp/{self.top.name}.lock; mkdir $lock || rm *.gz; name=")

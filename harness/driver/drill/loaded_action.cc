@@ -244,7 +244,8 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
   hooks.watch->listing = drill_.listing() == Drill::ASCENDING    ? CommandWatch::Listing::kAscending
                          : drill_.listing() == Drill::DESCENDING ? CommandWatch::Listing::kDescending
                                                                  : CommandWatch::Listing::kAsStored;
-  hooks.watch->sees_reads = drill_.fault() == Drill::NO_FAULT || drill_.call().operation() == plan::kReadDataCall;
+  hooks.watch->sees_reads =
+      (drill_.is_calm() && drill_.fault() == Drill::NO_FAULT) || drill_.call().operation() == plan::kReadDataCall;
   hooks.on_hold = [this] { writer_.Commit(kHoldMax); };
   return parts_.commands->Run(parts_.commands->Backup(backup_), hooks);
 }

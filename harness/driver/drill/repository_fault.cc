@@ -107,10 +107,12 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
   }
 }
 
-// All stop first, so that no shell runs its trap. The operation goes on, since its caller may be the server.
+// All stop first, so that no shell runs its trap. The operation goes on, since its caller may be the server. An
+// archiver may come to it when the command has ended.
 void RepositoryFault::KillCommand() {
   const ProcessFamily command = system_->user_backup()->Family();
   command.Signal(SIGSTOP);
+  if (command.Members().empty()) strike_.reset();
   status_.Update(disk_->Release(process::CallFate::kGoOn));
   command.End(kDeathMsMax);
 }

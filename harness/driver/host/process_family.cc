@@ -32,12 +32,29 @@ bool IsBesideServers(const ProcessFamily& family, const std::string& proc) {
          (theirs.st_ino == ours.st_ino || theirs.st_ino == family.space_of_servers);
 }
 
+// Returns 0 if the process is gone or has no parent here.
+pid_t ParentOf(const std::string& proc) {
+  const std::string stat = ReadProcFile(proc + "/stat");
+  const size_t name_end = stat.rfind(')');
+  return name_end == std::string::npos || name_end + 4 >= stat.size() ? 0 : std::atoi(&stat[name_end + 4]);
+}
+
+bool IsUnderWatch(pid_t watch, const std::string& proc) {
+  pid_t ancestor = ParentOf(proc);
+  while (ancestor > 1) {
+    ancestor = ParentOf("/proc/" + std::to_string(ancestor));
+    if (ancestor == watch) return true;
+  }
+  return false;
+}
+
 bool IsMember(const ProcessFamily& family, const std::string& proc) {
   struct stat info {};
   if (!family.networks.empty() && stat((proc + "/ns/net").c_str(), &info) == 0 &&
       family.networks.contains(info.st_ino)) {
     return !family.spares_commands || IsBesideServers(family, proc);
   }
+  if (family.watch != 0 && IsUnderWatch(family.watch, proc)) return true;
   if (family.mark.empty()) return false;
   // Variables end with a zero byte; the mark must be a whole one.
   const std::string environment = '\0' + ReadProcFile(proc + "/environ");

@@ -276,7 +276,9 @@ std::string UserBackup::PathOf(const std::string& name) const {
 // Only the command and what it starts have this variable.
 std::string UserBackup::Mark() const { return "HOLDFAST_STOP=" + PathOf("stop"); }
 
-ProcessFamily UserBackup::Family() const { return {.mark = Mark(), .networks = {}}; }
+ProcessFamily UserBackup::Family() const {
+  return {.mark = Mark(), .networks = {}, .watch = is_running() ? command_->watch() : 0};
+}
 
 bool UserBackup::IsOver() {
   if (system_->sandbox() != nullptr) room_.Update(system_->sandbox()->Room());

@@ -84,6 +84,7 @@ class UserCommand {
   const std::optional<WatchStrike>& strike() const { return strike_; }
   const std::optional<OperationCounts>& counts() const { return counts_; }  // nullopt: nothing was watched
   uint64_t ElapsedMs() const;
+  pid_t watch() const { return end_ ? 0 : process_->pid(); }  // as in ProcessFamily
 
  private:
   UserCommand(std::shared_ptr<process::ProcessSpace> space, std::unique_ptr<process::NodeProcess> process, int line);

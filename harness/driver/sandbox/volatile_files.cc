@@ -10,8 +10,8 @@ namespace fs = std::filesystem;
 
 VolatileFiles::VolatileFiles(int memory) : memory_(absl::StrCat("/proc/self/fd/", memory)), kept_(List()) {}
 
-std::set<fs::path> VolatileFiles::List() const {
-  std::set<fs::path> paths;
+VolatileFiles::Listing VolatileFiles::List() const {
+  Listing paths;
   for (const char* folder : {"run", "dev/shm"}) {
     std::error_code error;
     if (fs::is_symlink(memory_ / folder, error)) continue;
@@ -20,7 +20,9 @@ std::set<fs::path> VolatileFiles::List() const {
       if (it->path() == memory_ / "run/holdfast") {
         it.disable_recursion_pending();
       } else {
-        paths.insert(it->path());
+        std::error_code gone;
+        const bool is_file = fs::is_regular_file(it->symlink_status(gone));
+        paths[it->path()] = is_file ? it->last_write_time(gone) : fs::file_time_type();
       }
     }
   }
@@ -28,9 +30,9 @@ std::set<fs::path> VolatileFiles::List() const {
 }
 
 absl::Status VolatileFiles::Lose() const {
-  for (const fs::path& path : List()) {
+  for (const auto& [path, written] : List()) {
     std::error_code error;
-    if (!kept_.contains(path)) fs::remove_all(path, error);
+    if (!kept_.contains(path) || kept_.at(path) != written) fs::remove_all(path, error);
     if (!error) continue;
     return absl::UnavailableError(
         absl::StrCat("the sandbox can't remove /", path.lexically_relative(memory_).string(), ": ", error.message()));

@@ -1,13 +1,14 @@
 // What a sandbox has in /run and /dev/shm. A machine keeps these folders in memory, so that a lock there does not
 // outlast a power loss.
 //
-// What was there at first stays, since a machine that boots makes such things again. So do the files of a stage.
+// Only what the interrupted work has made or changed is lost. The rest may have been set up as a machine does when it
+// boots, like the folders of the servers' sockets and the files of a stage.
 
 #ifndef HARNESS_DRIVER_SANDBOX_VOLATILE_FILES_H_
 #define HARNESS_DRIVER_SANDBOX_VOLATILE_FILES_H_
 
 #include <filesystem>
-#include <set>
+#include <map>
 
 #include "absl/status/status.h"
 
@@ -18,14 +19,16 @@ class VolatileFiles {
   // Notes what is there now. `memory` is that of an EnteredView, and stays open. Nothing outside it is ever removed.
   explicit VolatileFiles(int memory);
 
-  // Removes what was made since. REQUIRES: no command and no server runs.
+  // Removes what was made or written since. REQUIRES: no command and no server runs.
   absl::Status Lose() const;
 
  private:
-  std::set<std::filesystem::path> List() const;
+  // Regular files have the time of their last write.
+  using Listing = std::map<std::filesystem::path, std::filesystem::file_time_type>;
+  Listing List() const;
 
   std::filesystem::path memory_;
-  std::set<std::filesystem::path> kept_;
+  Listing kept_;
 };
 
 }  // namespace holdfast::driver

@@ -23,6 +23,7 @@ class Failure:
         # A broken connection ends the client of Redis with SIGPIPE, so the status is that of its other calls.
         self.has_program_succeeded = self.facts.get("program_status") == "0" and not (
             self.program.endswith("-cli") and self.facts["kind"] == "CUT")
+        self.is_of_whole_command = bool(place.get("kills_all"))
         self.shape: str = place.get("shape", "")  # of its file
         self.is_of_write = place.get("operation") in ("any-write", "append", "append-elsewhere", "create", "close", "rename", "link")
         self.fault = re.sub(r",? at (step \d+ of the command|byte \d+|a write to a (file|pipe)$)", "", self.facts.get("fault", ""))

@@ -235,8 +235,9 @@ def _wrong_copy(stage: Stage, calls: Calls, failure: Failure) -> Mistake | None:
 
 def _unexplained(stage: Stage, calls: Calls, failure: Failure) -> Mistake:
     if failure.failed_nights and not failure.fault:
+        cause = "the whole command was killed" if failure.is_of_whole_command else f"{failure.program} had failed"
         return Mistake(calls.nowhere, "A failed night leaves something behind that spoils the next one.",
-                       f"after {failure.program} had failed, the next night exited with 0, and {failure.outcome()}")
+                       f"after {cause}, the next night exited with 0, and {failure.outcome()}")
     if "restore" in stage.given and failure.code == "restore.command-fails":
         return Mistake(Calls(stage, restores=True).nowhere, "A backup that has succeeded does not restore.", failure.outcome())
     if "restore" in stage.given:
