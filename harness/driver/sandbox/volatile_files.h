@@ -1,5 +1,5 @@
-// What a sandbox has in /run and /dev/shm. A machine keeps these folders in memory, so that a lock there does not
-// outlast a power loss.
+// A machine keeps /run and /dev/shm in memory, so a lock there does not outlast a power loss. This class lets a sandbox
+// lose such files too.
 //
 // Only what the interrupted work has made or changed is lost. The rest may have been set up as a machine does when it
 // boots, like the folders of the servers' sockets and the files of a stage.
