@@ -22,6 +22,7 @@ from scratch_server import Failed, Server, cleanup, restore, run  # noqa: E402
 
 Outcome = tuple[str, str]  # what was expected, and what came out
 COUNT = "SELECT COUNT(*), 'rows' FROM t"
+LOADS = 1000  # On two cores, about one load in a hundred meets the deadlock of myloader.
 
 
 def fails_under(call: str, fault: str, path: str, *words: str, in_all_threads: bool = True) -> bool:
@@ -64,6 +65,24 @@ def mydumper_ignores_rename(control: bool) -> Outcome:
     except Failed:
         return "mydumper fails", "mydumper succeeds, and myloader fails"
     return "the dump restores", "the dump restores"
+
+
+def myloader_deadlocks(control: bool) -> Outcome:
+    """Several threads load chunks of one empty table. That is a race, so the dump is loaded many times. The control has one thread."""
+    server = Server("data")
+    for table in range(3):
+        server.sql(f"CREATE TABLE t{table} (id int PRIMARY KEY) SELECT seq AS id FROM seq_1_to_400")
+    login = ["--user=root", f"--socket={server.data}.sock"]
+    print(run("mydumper", "--version"))
+    run("mydumper", *login, "--database=d", "--rows=10", "--outputdir=dump")
+    for attempt in range(1, LOADS + 1):
+        try:
+            run("myloader", *login, "--overwrite-tables", "--directory=dump", f"--threads={1 if control else 16}")
+        except Failed as error:
+            if "Deadlock found" not in str(error):
+                raise
+            return "each load succeeds", f"load {attempt} ends with a deadlock"
+    return "each load succeeds", "each load succeeds"
 
 
 def binlog_ignores_full_disk(control: bool) -> Outcome:
@@ -131,6 +150,7 @@ DEFECTS = {
     "mariadb-backup-redo-is-cut": backup_ignores_end_of_redo,
     "mydumper-last-write": mydumper_last_write,
     "mydumper-rename": mydumper_ignores_rename,
+    "mydumper-deadlock": myloader_deadlocks,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
 }
 
