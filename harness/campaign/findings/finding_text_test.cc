@@ -96,6 +96,20 @@ TEST(FindingTextTest, ADefectThatNeedsACheckpointIsNotNamedWithoutOne) {
   EXPECT_TRUE(ResembledNames(finding).empty());
 }
 
+TEST(FindingTextTest, WrongRowsAreTakenForLitestreamsLossOnlyInALaterBackupOfAKeptWal) {
+  Finding finding = FindingIn("sqlite", {"restore.rows-differ", {{"programs", "litestream"}}});
+  plan::Plan* const plan = finding.minimal.mutable_plan();
+  auto* const wal = plan->add_settings();
+  wal->set_name("WAL");
+  wal->set_value("kept");
+  plan->add_steps()->mutable_drill();
+  EXPECT_TRUE(ResembledNames(finding).empty());
+  plan->add_steps()->mutable_drill();
+  EXPECT_THAT(ResembledNames(finding), ::testing::ElementsAre("litestream-lost-while-stopped"));
+  wal->set_value("truncated");
+  EXPECT_TRUE(ResembledNames(finding).empty());
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});
