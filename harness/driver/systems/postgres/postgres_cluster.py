@@ -18,7 +18,7 @@ from typing import Any
 import psycopg2
 from holdfast_sdk import Refused, Uncertain
 from holdfast_sdk.polling import poll
-from postgres_servers import MAJOR, Servers, make_server_directory
+from postgres_servers import Servers, make_server_directory
 
 Connection = Any
 FOREVER = float("inf")
@@ -310,8 +310,6 @@ class Cluster:
         connection = self.open(n)
         if not value(connection, "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote() ELSE true END"):
             return False
-        if MAJOR < 16:
-            query(connection, "CHECKPOINT")  # Until then, pg_rewind takes the node to be on its old timeline.
         return os.path.exists(f"{self.servers.archive}/{timeline_of(connection):08X}.history")
 
     @staticmethod

@@ -94,8 +94,10 @@ clone() {
     sleep 0.1
   done
 }
+# Before version 16, pg_rewind takes a promoted source to be on an old timeline until it has made a checkpoint.
 rewind() {
-  await "$source" && echo "clone $source" >"$ORDER.new" && mv "$ORDER.new" "$ORDER" &&
+  await "$source" && { [ "$SERVER_MAJOR" -ge 16 ] || psql -Xq -d "$source" -c CHECKPOINT; } &&
+    echo "clone $source" >"$ORDER.new" && mv "$ORDER.new" "$ORDER" &&
     pg_rewind -D data --source-server="$source" --restore-target-wal $NO_SYNC
 }
 # Of PostgreSQL's ways to stop, the fast one is what service managers use.
@@ -184,7 +186,7 @@ class Servers:
             prepare=[pb.Command(words) for words in self._first_commands()] if n == 1 else [],
             command=pb.Command(["sh", "supervisor.sh", *self.tablespace_options(self.places[n].dir)]),
             env={"PROGRAMS": PROGRAMS, "ORDER": self.order_file(n), "FIRST_NODE": self.url(1), "LC_ALL": "C",
-                 "NO_SYNC": "--no-sync" if self.tuning["fsync"] == "off" else "",
+                 "SERVER_MAJOR": str(MAJOR), "NO_SYNC": "--no-sync" if self.tuning["fsync"] == "off" else "",
                  "SOCKET_LOCK": f"{SOCKETS}/.s.PGSQL.{self.places[n].ports['sql']}.lock" if self._has_socket(n) else "",
                  "FOR_USER": str(n) if self.user_backup else "",
                  "OPTIONS": " ".join("-c " + setting for setting in self._forced_settings())},
