@@ -85,7 +85,17 @@ std::string DriverTrial::CheckRowsAreKept(const std::string& name) {
   // An election that the operation has begun may still interrupt a read.
   absl::StatusOr<Answer> answer = system_->AskUntilOk(usable);
   if (answer.ok()) answer = system_->AskUntilOk(scan);
-  if (!answer.ok()) return absl::StrCat("after ", name, ", ", answer.status().message());
+  if (!answer.ok()) {
+    std::string problem = absl::StrCat("after ", name, ", ", answer.status().message());
+    SystemNodes& nodes = system_->nodes();
+    for (uint32_t n = 1; n <= nodes.size(); ++n) {
+      if (nodes.IsUp(n)) continue;
+      absl::StrAppend(&problem, "; the server of node ", n,
+                      " has ended; the last line of its log: ", nodes.LastLogLine(n));
+      is_over_ = true;  // Nothing starts it again, so each later part would wait in vain.
+    }
+    return problem;
+  }
   return CompareRows(RowsByKey(answer->scan()), rows_, absl::StrCat("after ", name, ", the cluster"));
 }
 

@@ -38,8 +38,9 @@ struct Tried {
 };
 
 Tried TryDriver(const std::string& program, const std::vector<std::string>& arguments,
-                const std::map<std::string, std::string>& tuning = {}) {
+                const std::map<std::string, std::string>& tuning = {}, int64_t patience_ms = LiveSystem::kPatienceMs) {
   LiveSystem::Options options;
+  options.patience_ms = patience_ms;
   options.program = program;
   options.arguments = arguments;
   options.tuning = tuning;
@@ -83,6 +84,14 @@ TEST(DriverTrialTest, SaysWhichAdminOperationDidNotRun) {
   const Tried tried = TryDriver(HOLDFAST_TEST_DATA "/example/wrong_driver.py", {"RefusesProcedure"});
   EXPECT_TRUE(tried.is_good) << tried.all;
   EXPECT_THAT(tried.not_run, ElementsAre("tidy"));
+}
+
+TEST(DriverTrialTest, QuotesAServerThatAnAdminOperationEndsAndGoesNoFurther) {
+  const Tried tried =
+      TryDriver(HOLDFAST_TEST_DATA "/example/wrong_driver.py", {"EndsServerInProcedure"}, {}, /*patience_ms=*/10'000);
+  ASSERT_THAT(tried.wrong, ElementsAre(StartsWith("tidy: after tidy, the cluster does not serve"))) << tried.all;
+  EXPECT_THAT(tried.wrong[0], HasSubstr("node 1 has ended; the last line of its log: tidy has gone wrong"));
+  EXPECT_THAT(tried.all, Not(HasSubstr("bye: ")));
 }
 
 struct IncludedDriver {

@@ -290,6 +290,19 @@ class RefusesProcedure(OffersProcedure):
         raise Refused("there is nothing to tidy")
 
 
+class EndsServerInProcedure(OffersProcedure):
+    def node(self, call, deadline):
+        node = super().node(call, deadline)
+        script = '"$@" & until [ -e "$0" ]; do sleep 0.05; done; kill $!; wait; echo "tidy has gone wrong"'
+        node["command"]["words"][:0] = ["sh", "-c", script, self.place["dir"] + "/end"]
+        return node
+
+    def maintain(self, call, deadline):
+        open(self.place["dir"] + "/end", "w").close()
+        while True:  # It raises when the server is gone.
+            self.ask("control", {}, deadline, writes=False)
+
+
 class LosesOneKindOfBackup(Driver):
     def describe(self, call, deadline):
         return {**super().describe(call, deadline), "variants": [{"tuning": {"backup": "tape"}}]}
