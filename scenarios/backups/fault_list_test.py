@@ -58,6 +58,17 @@ class Scripts(unittest.TestCase):
         as_cron = f'exec env -i S=$S SQLITE_DATABASE="$SQLITE_DATABASE" PATH="$PATH" bash -euo pipefail {self.top}/save.sh'
         self.assertIn("the whole command was killed", self.verdict(1, as_cron, "$S/db.gz"))
 
+    def test_a_file_that_only_a_trap_removes_is_found(self) -> None:
+        # Another program writes to the same disk first, and the backup takes a single write.
+        save = f"""({DUMP}) | cat >$S/new/staged; file=$S/$(date +%s).gz; trap 'rm -f $file' ERR
+            dd if=$S/new/staged of=$file bs=16M"""
+        self.assertRegex(self.verdict(1, save, '"$(ls $S/*.gz | tail -n 1)"'), r"the whole command was killed at .*\sby\sdd")
+
+    def test_retries_that_end_without_a_check_are_found(self) -> None:
+        save = f"""({DUMP}) >$HOLDFAST_BACKUP/staged
+            for _ in 1 2; do dd if=$HOLDFAST_BACKUP/staged of=$HOLDFAST_BACKUP/db.gz conv=fsync && break; sleep 2; done"""
+        self.assertIn("the disk was full", self.verdict(1, save, "$HOLDFAST_BACKUP/db.gz"))
+
     def test_a_temporary_folder_is_full_while_the_backups_have_room(self) -> None:
         save = """copy=$(mktemp); sqlite3 -bail "$SQLITE_DATABASE" '.timeout 10000' ".backup $copy"
             dd if=$copy of=$copy.2 || [ $? = 1 ]; gzip -1 <$copy.2 >$HOLDFAST_BACKUP/db.gz"""

@@ -3,8 +3,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
+#include <vector>
 
 #include "harness/history/utf8.h"
 #include "harness/plan/drill_calls.h"
@@ -49,7 +51,8 @@ RepositoryFault::RepositoryFault(LiveSystem* system, const RepositoryDisk* repos
 }
 
 void RepositoryFault::Poll() {
-  if (heal_at_ && Clock::now() > *heal_at_) {
+  const bool stays_full = options_.call && options_.call->stays_full() && system_->user_backup()->is_running();
+  if (heal_at_ && !stays_full && Clock::now() > *heal_at_) {
     heal_at_.reset();
     status_.Update(disk_->Heal());
   }
@@ -93,7 +96,7 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
     case Drill::IO_ERROR:
       return status_.Update(disk_->Release(CallFate::kIoError));
     case Drill::KILL:
-      return place.kills_all() ? KillCommand() : status_.Update(KillCaller(held.process, *disk_, is_after));
+      return place.kills_all() ? KillCommand(held.process) : status_.Update(KillCaller(held.process, *disk_, is_after));
     case Drill::POWER:
       return CutPower(is_after ? CallFate::kGoOn : CallFate::kDiskDead);
     default:
@@ -107,13 +110,15 @@ void RepositoryFault::StrikeAt(const process::HeldCall& held) {
   }
 }
 
-// All stop first, so that no shell runs its trap. The operation goes on, since its caller may be the server. An
-// archiver may come to it when the command has ended.
-void RepositoryFault::KillCommand() {
+// All stop first, so that no shell runs its trap. The operation is lost with its caller, or else a small file would be
+// whole. But the caller may also be the server, whose archiver may even come to it when the command has ended.
+void RepositoryFault::KillCommand(pid_t caller) {
   const ProcessFamily command = system_->user_backup()->Family();
   command.Signal(SIGSTOP);
-  if (command.Members().empty()) strike_.reset();
-  status_.Update(disk_->Release(process::CallFate::kGoOn));
+  const std::vector<pid_t> members = command.Members();
+  if (members.empty()) strike_.reset();
+  status_.Update(std::ranges::count(members, caller) > 0 ? KillCaller(caller, *disk_, /*is_after=*/false)
+                                                         : disk_->Release(process::CallFate::kGoOn));
   command.End(kDeathMsMax);
 }
 

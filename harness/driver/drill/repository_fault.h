@@ -1,11 +1,12 @@
 // One fault that waits at an operation on the repository, whoever makes it: a user's command, or the archiver.
 //
-// Fault model. FULL_DISK and LAST_WRITE fill the disk for a second or two, and SERVER_DISK_FULL does so with the disk
-// of a server. IO_ERROR fails the operation, and a file that could not be read stays so until the action ends. KILL
-// kills the caller, or else the whole command. POWER stops all commands and servers at one instant, kills them, and
-// takes from the repository what was not synced; the servers' own files lose nothing, but what was made in /run and
-// /dev/shm meanwhile is gone. These two come either before or right after an operation that changes a name. PAUSE,
-// TWICE, EXPIRY and CHANGES stop the command for a while, after the operation or before the opening of a file.
+// Fault model. FULL_DISK and LAST_WRITE fill the disk for a second or two, so that programs which wait for room go on,
+// or with `stays_full` until the command ends. SERVER_DISK_FULL fills the disk of a server for that short time.
+// IO_ERROR fails the operation, and a file that could not be read stays so until the action ends. KILL kills the
+// caller, or else the whole command. POWER stops all commands and servers at one instant, kills them, and takes from
+// the repository what was not synced; the servers' own files lose nothing, but what was made in /run and /dev/shm
+// meanwhile is gone. These two come either before or right after an operation that changes a name. PAUSE, TWICE, EXPIRY
+// and CHANGES stop the command for a while, after the operation or before the opening of a file.
 //
 // Thread rule: that of LiveSystem.
 
@@ -55,7 +56,7 @@ class RepositoryFault {
  private:
   using Clock = std::chrono::steady_clock;
   void StrikeAt(const process::HeldCall& held);
-  void KillCommand();
+  void KillCommand(pid_t caller);
 
   LiveSystem* const system_;
   const RepositoryDisk* const repository_;

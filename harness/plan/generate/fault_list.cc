@@ -1,4 +1,4 @@
-// This file is long because the tables of faults and situations stand beside the functions that make entries of them.
+// This file is long because the situations of the list stand beside the functions that make entries of them.
 
 #include "harness/plan/generate/fault_list.h"
 
@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "harness/plan/drill_calls.h"
 #include "harness/plan/generate/fault_places.h"
+#include "harness/plan/generate/fault_rules.h"
 #include "sut/base/prng.h"
 
 namespace holdfast::plan {
@@ -42,82 +43,6 @@ constexpr size_t kKindsMaxForOverlookedWrites = 16;
 constexpr size_t kKindsMaxInNights = 2;
 // Each situation has its first forms among these ranks.
 constexpr uint32_t kRankMaxOfFurtherSituations = 2;
-
-enum Occurrences : uint8_t { kFirst = 1, kMiddle = 2, kLast = 4, kEnds = kFirst | kLast, kAllThree = kEnds | kMiddle };
-
-// A fault, and the operations at which it strikes.
-struct FaultRule {
-  Drill::Fault fault = Drill::NO_FAULT;
-  const char* operation = "";
-  Occurrences occurrences = kEnds;
-  bool is_once = false;   // It strikes only one kind of these operations.
-  bool is_after = false;  // as in Drill::Call
-  // Programs often overlook this error, and each kind of file may have its own code for it.
-  bool is_often_overlooked = false;
-  bool kills_all = false;  // as in Drill::Call
-};
-
-// The mistakes that are most common come first. A request that comes first or last has no data behind it, so requests
-// are also struck in the middle.
-constexpr std::array kWriterRules = {
-    FaultRule{Drill::KILL, kRequestCall, kMiddle},
-    FaultRule{.fault = Drill::LAST_WRITE, .operation = "append", .occurrences = kLast, .is_often_overlooked = true},
-    FaultRule{Drill::FULL_DISK, kAnyWriteCall, kFirst},
-    FaultRule{Drill::CUT, kRequestCall, kAllThree},
-    FaultRule{Drill::KILL, kAnyWriteCall},
-    FaultRule{Drill::KILL, kPipeCall, kMiddle},
-    FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
-    FaultRule{.fault = Drill::IO_ERROR, .operation = kAnyWriteCall, .is_often_overlooked = true},
-    FaultRule{Drill::CRASH, kRequestCall, kMiddle},
-    FaultRule{Drill::CRASH, kOpenDataCall, kAllThree},
-    FaultRule{Drill::KILL, kOpenDataCall, kMiddle},
-    FaultRule{.fault = Drill::IO_ERROR, .operation = "close", .is_often_overlooked = true},
-    FaultRule{Drill::IO_ERROR, "sync"},
-    FaultRule{Drill::IO_ERROR, "rename"},
-    FaultRule{
-        .fault = Drill::KILL, .operation = kAnyWriteCall, .occurrences = kMiddle, .is_once = true, .kills_all = true},
-    FaultRule{Drill::KILL, "rename", kFirst},
-    FaultRule{.fault = Drill::KILL, .operation = "rename", .occurrences = kLast, .is_after = true},
-    FaultRule{.fault = Drill::KILL, .operation = "unlink", .is_after = true},
-    FaultRule{.fault = Drill::KILL, .operation = "link", .is_after = true},
-    FaultRule{.fault = Drill::POWER, .operation = "rename", .is_after = true},
-    FaultRule{.fault = Drill::POWER, .operation = "unlink", .occurrences = kLast, .is_after = true},
-    FaultRule{Drill::POWER, "sync", kLast},
-    FaultRule{.fault = Drill::POWER, .operation = kAnyWriteCall, .occurrences = kLast, .is_once = true},
-    FaultRule{Drill::IO_ERROR, "create"},
-    FaultRule{Drill::IO_ERROR, "open"},
-    FaultRule{Drill::IO_ERROR, "read"},
-    FaultRule{Drill::IO_ERROR, "unlink"},
-    FaultRule{Drill::IO_ERROR, "link"},
-    FaultRule{Drill::IO_ERROR, "truncate"},
-    FaultRule{Drill::IO_ERROR, "mkdir"},
-    FaultRule{Drill::IO_ERROR, "rmdir"},
-    FaultRule{Drill::IO_ERROR, "sync-directory"},
-    FaultRule{Drill::PAUSE, kRequestCall, kMiddle, /*is_once=*/true},
-    FaultRule{Drill::PAUSE, kOpenDataCall, kMiddle, /*is_once=*/true},
-    FaultRule{Drill::PAUSE, kReadDataCall, kMiddle},
-    FaultRule{Drill::PAUSE, kAnyWriteCall, kFirst, /*is_once=*/true},
-    FaultRule{Drill::CHANGES, kAnyWriteCall, kMiddle, /*is_once=*/true},
-    FaultRule{Drill::CHANGES, kRequestCall, Occurrences(kMiddle | kLast)},
-    FaultRule{Drill::CHANGES, kOpenDataCall, kAllThree},
-    FaultRule{Drill::TWICE, kAnyWriteCall, kEnds, /*is_once=*/true},
-    // A command stands still after the operation, and the first write of a small file is also its last.
-    FaultRule{Drill::TWICE, "create", kLast},
-    FaultRule{Drill::EXPIRY, kAnyWriteCall, kEnds, /*is_once=*/true},
-};
-constexpr std::array kRestoreRules = {
-    FaultRule{.fault = Drill::IO_ERROR,
-              .operation = "read",
-              .occurrences = Occurrences(kMiddle | kLast),
-              .is_often_overlooked = true},
-    FaultRule{Drill::CUT, kRequestCall, kAllThree},
-    FaultRule{Drill::KILL, kPipeCall, kMiddle},
-    FaultRule{Drill::FULL_DISK, kAppendElsewhereCall},
-    FaultRule{Drill::IO_ERROR, "open"},
-    FaultRule{Drill::KILL, kRequestCall, kMiddle},
-    FaultRule{Drill::KILL, kAppendElsewhereCall, kMiddle},
-    FaultRule{Drill::EXPIRY, "open", kEnds, /*is_once=*/true},
-};
 
 Step CalmStep(Drill::Action action, Drill::Target target = Drill::NAME) {
   Step step;
@@ -181,7 +106,8 @@ bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure&
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
   if (rule.fault == Drill::CHANGES && !procedure.allows_ddl && !rule.is_once) return false;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
-  const bool is_only_of_backups = rule.fault == Drill::CRASH || StandsStill(rule.fault) || rule.kills_all;
+  const bool is_only_of_backups =
+      rule.fault == Drill::CRASH || StandsStill(rule.fault) || rule.kills_all || rule.stays_full;
   return !is_only_of_backups || action == Drill::BACKUP || action == Drill::RESTORE;
 }
 
@@ -189,12 +115,18 @@ std::string PlaceText(const Drill::Call& call) {
   return absl::StrCat(call.program(), " ", call.operation(), " ", call.shape());
 }
 
+// Returns what tells such a fault from the plain one of the same name.
+const char* ExtentText(bool kills_all, bool stays_full) {
+  return kills_all ? " of all" : stays_full ? " to the end" : "";
+}
+
 // Returns those kinds that need entries of this rule, and adds all kinds and their programs to `places`.
 std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRule& rule, bool restores,
                                   bool wants_each_file, std::set<std::string>* places) {
   if (rule.is_once) return {};
   const std::string fault =
-      absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault), rule.is_after ? " after " : " at ");
+      absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
+                   ExtentText(rule.kills_all, rule.stays_full), rule.is_after ? " after " : " at ");
   std::set<std::string> programs;
   std::erase_if(kinds, [&](const Drill::Call& kind) {
     const std::string program = absl::StrCat(fault, kind.program(), " ", kind.operation());
@@ -247,6 +179,7 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   drill->mutable_call()->set_nth(NthOf(kind.nth(), permille));
   if (rule.fault == Drill::KILL || rule.fault == Drill::POWER) drill->mutable_call()->set_is_after(rule.is_after);
   drill->mutable_call()->set_kills_all(rule.kills_all);
+  drill->mutable_call()->set_stays_full(rule.stays_full);
   if (rule.fault == Drill::POWER) step.set_salt(rule.is_after ? kLosesData : kLosesAll);
   if (restores && rule.fault == Drill::EXPIRY) step.set_salt(0);  // It chooses the backup that expires.
   if (rule.fault != Drill::CHANGES) return step;
@@ -599,7 +532,8 @@ std::string EntryText(const ListEntry& entry) {
     if (restores) absl::StrAppend(&text, " ", Drill::Target_Name(drill.target()));
     if (drill.action() == Drill::BACKUP && !drill.is_calm()) absl::StrAppend(&text, " at pace ", drill.pace());
     if (fault == Drill::NO_FAULT) continue;
-    absl::StrAppend(&text, " ", Drill::Fault_Name(fault), drill.call().kills_all() ? " of all" : "");
+    absl::StrAppend(&text, " ", Drill::Fault_Name(fault),
+                    ExtentText(drill.call().kills_all(), drill.call().stays_full()));
     const char* const side = drill.call().is_after()           ? " after "
                              : StandsStillBefore(drill.call()) ? " before "
                                                                : " at ";

@@ -90,6 +90,16 @@ TEST(FaultListTest, EachProgramAndEachOperationIsStruck) {
   EXPECT_THAT(WholeList({.is_durable = true}, CallsOfDump()), Contains(HasSubstr("POWER after mv rename")));
 }
 
+TEST(FaultListTest, EachWriterMeetsAKillOfAllAndADiskThatStaysFull) {
+  std::vector<Drill::Call> calls = CallsOfDump();
+  calls.push_back(Counted("tar", "append", "#.tar", 40));
+  const std::vector<std::string> names = WholeList({}, calls);
+  for (const char* place : {"gzip any-write #.new", "tar any-write #.tar"}) {
+    EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP KILL of all at ", place, ", 50 %; BACKUP")));
+    EXPECT_THAT(names, Contains(absl::StrCat("step 2: BACKUP FULL_DISK to the end at ", place, ", first; BACKUP")));
+  }
+}
+
 TEST(FaultListTest, DdlThatNobodyAllowsIsTriedOnceAndNothingFollowsIt) {
   const auto has_changes = HasSubstr("CHANGES");
   EXPECT_THAT(WholeList({}, CallsOfDump()), Contains(has_changes).Times(1));

@@ -123,6 +123,10 @@ absl::Status CheckDrillFaults(const Drill& drill) {
       (drill.action() != Drill::BACKUP || drill.fault() != Drill::KILL || IsSystemCall(drill.call()))) {
     return faults::Refuse("kills_all needs the fault KILL of a backup, at an operation on the repository");
   }
+  if (drill.call().stays_full() &&
+      (drill.action() != Drill::BACKUP || drill.fault() != Drill::FULL_DISK || IsSystemCall(drill.call()))) {
+    return faults::Refuse("stays_full needs the fault FULL_DISK of a backup, at an operation on the repository");
+  }
   return absl::OkStatus();
 }
 
@@ -150,6 +154,7 @@ class DrillKind final : public StepKind {
     const Drill& drill = step.drill();
     const auto during = [&drill](Drill::Fault fault) -> std::string {
       if (fault == Drill::KILL && drill.call().kills_all()) return " (the whole command is killed meanwhile)";
+      if (fault == Drill::FULL_DISK && drill.call().stays_full()) return " (the disk fills up and stays full)";
       if (fault == Drill::POWER_AFTER) return " (the power goes right afterwards)";
       return fault == Drill::NO_FAULT ? "" : absl::StrCat(" (", DrillFaultText(fault), " meanwhile)");
     };
