@@ -106,8 +106,8 @@ bool Applies(const FaultRule& rule, Drill::Action action, const BackupProcedure&
   if (rule.fault == Drill::POWER && !procedure.is_durable) return procedure.is_recipe && rule.is_once;
   if (rule.fault == Drill::CHANGES && !procedure.allows_ddl && !rule.is_once) return false;
   if (rule.fault == Drill::EXPIRY && !procedure.expires) return false;
-  const bool is_only_of_backups =
-      rule.fault == Drill::CRASH || StandsStill(rule.fault) || rule.kills_all || rule.stays_full;
+  if (rule.kills_all || rule.stays_full) return action == Drill::BACKUP || action == Drill::ARCHIVE;
+  const bool is_only_of_backups = rule.fault == Drill::CRASH || StandsStill(rule.fault);
   return !is_only_of_backups || action == Drill::BACKUP || action == Drill::RESTORE;
 }
 
@@ -344,6 +344,8 @@ std::vector<ListEntry> FaultList::Faults(const CountedHistory& counted, std::set
       const bool wants_each_file = !has_nights && (is_first_set || rule.is_often_overlooked);
       const size_t known_places = places->size();
       std::vector<Drill::Call> kinds = NewKinds(all, rule, restores, wants_each_file, places);
+      // The archiver is no command. Its places are only noted, so that a backup is not struck there either.
+      if ((rule.kills_all || rule.stays_full) && drill.action() == Drill::ARCHIVE) continue;
       if (replaces) kinds = rule.is_once ? MainKinds(rule, drill, all, calls) : all;
       const bool is_due = faults_of_step.insert(rule.fault).second || rule.is_often_overlooked ||
                           (is_first_set ? !is_counted_before : places->size() > known_places);

@@ -100,6 +100,22 @@ TEST(FaultListTest, EachWriterMeetsAKillOfAllAndADiskThatStaysFull) {
   }
 }
 
+TEST(FaultListTest, FaultsOfAWholeCommandSpareTheWritesOfTheArchiver) {
+  const FaultList list({.is_recipe = true, .archives = true}, 2, ChoiceSet::kFirst);
+  CountedHistory counted{.calls = {{1, CallsOfDump()}, {2, {Counted("cp", "append", "wal/#", 16)}}},
+                         .possible = {Drill::KILL, Drill::FULL_DISK}};
+  counted.calls[1].push_back(counted.calls[2].front());
+  std::set<std::string> places;
+  std::vector<std::string> names;
+  for (const ListEntry& entry : list.EntriesAfter(list.FirstEntries().front(), counted, &places)) {
+    names.push_back(EntryText(entry));
+  }
+  for (const std::string fault : {"KILL of all", "FULL_DISK to the end"}) {
+    EXPECT_THAT(names, Contains(HasSubstr(fault + " at gzip")));
+    EXPECT_THAT(names, Not(Contains(HasSubstr(fault + " at cp"))));
+  }
+}
+
 TEST(FaultListTest, DdlThatNobodyAllowsIsTriedOnceAndNothingFollowsIt) {
   const auto has_changes = HasSubstr("CHANGES");
   EXPECT_THAT(WholeList({}, CallsOfDump()), Contains(has_changes).Times(1));
@@ -197,9 +213,12 @@ std::vector<std::string> LateEntries(bool takes_turns, Drill::Fault fault = Dril
 
 TEST(FaultListTest, ALateBackupIsStruckWhereItDoesOtherWorkOrReplacesAnOlderOne) {
   const char* const other_work = "step 9: BACKUP FULL_DISK at xz any-write #.xz, first; BACKUP";
-  EXPECT_THAT(LateEntries(/*takes_turns=*/false), ElementsAre(other_work));
+  const char* const to_the_end = "step 9: BACKUP FULL_DISK to the end at xz any-write #.xz, first; BACKUP";
+  EXPECT_THAT(LateEntries(/*takes_turns=*/false), ElementsAre(other_work, to_the_end));
   EXPECT_THAT(LateEntries(/*takes_turns=*/true),
-              ElementsAre("step 14: BACKUP FULL_DISK at gzip any-write #.new, first; BACKUP", other_work));
+              ElementsAre("step 14: BACKUP FULL_DISK at gzip any-write #.new, first; BACKUP",
+                          "step 14: BACKUP FULL_DISK to the end at gzip any-write #.new, first; BACKUP", other_work,
+                          to_the_end));
 }
 
 TEST(FaultListTest, OtherWorkOfALateBackupMeetsAPowerLossAndTheFaultsThatStrikeOnce) {
