@@ -110,6 +110,22 @@ TEST(FindingTextTest, WrongRowsAreTakenForLitestreamsLossOnlyInALaterBackupOfAKe
   EXPECT_TRUE(ResembledNames(finding).empty());
 }
 
+TEST(FindingTextTest, TheGapInBarmansIndexIsNamedWhetherBarmanOrTheWholeCommandWasKilled) {
+  const auto names_of = [](const std::string& fault) {
+    Finding finding =
+        FindingIn("postgres", {"restore.latest-lacks-commits",
+                               {{"kind", "KILL"}, {"fault", fault}, {"count", 3}, {"programs", "barman rsync"}}});
+    finding.minimal.mutable_plan()->add_steps()->mutable_drill();
+    return ResembledNames(finding);
+  };
+  const auto is_the_gap = ::testing::ElementsAre("barman-index-lacks-segment");
+  EXPECT_THAT(names_of("barman was killed at the write to main/wals/xlog.db at byte 239"), is_the_gap);
+  EXPECT_THAT(names_of("the whole command was killed at the write to main/wals/xlog.db at byte 239 by barman"),
+              is_the_gap);
+  EXPECT_TRUE(names_of("the whole command was killed at the write to main/base/b/backup.info by barman").empty());
+  EXPECT_TRUE(names_of("the whole command was killed at the write to copy/xlog.db at byte 239 by rsync").empty());
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});
