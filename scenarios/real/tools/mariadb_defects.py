@@ -11,6 +11,8 @@ import argparse
 import os
 import pwd
 import resource
+import select
+import signal
 import subprocess
 import sys
 import tempfile
@@ -50,6 +52,43 @@ def mydumper_last_write(control: bool) -> Outcome:
         return "mydumper fails", "mydumper fails"
     run("myloader", *login, "--overwrite-tables", "--directory=dump")
     return "mydumper fails", f"mydumper and myloader succeed, and the table of 100 rows has {server.sql(COUNT)}"
+
+
+def mydumper_short_write(control: bool) -> Outcome:
+    """One write of rows takes only a part of its bytes. The control lets it finish.
+
+    The file is a named pipe during the dump, since a write to a full pipe returns early when the program is stopped.
+    """
+    server = Server("data")
+    server.sql("CREATE TABLE t (id int PRIMARY KEY) SELECT seq AS id, REPEAT('x', 1000) AS text FROM seq_1_to_1000")
+    login = ["--user=root", f"--socket={server.data}.sock"]
+    print(run("mydumper", "--version"))
+    rows = Path("dump/d.t.sql")
+    rows.parent.mkdir()
+    os.mkfifo(rows)
+    # A reader that does not wait for the writer, which may fail before it opens the pipe.
+    with (open(os.open(rows, os.O_RDONLY | os.O_NONBLOCK), "rb") as pipe,
+          subprocess.Popen(["mydumper", *login, "--database=d", "--outputdir=dump", "--statement-size=300000"]) as dump):
+        if not select.select([pipe], [], [], 60)[0]:
+            dump.kill()
+            raise Failed("mydumper writes no rows")
+        os.set_blocking(pipe.fileno(), True)
+        text = pipe.read(10000)
+        if not control:
+            dump.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, dump.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            dump.send_signal(signal.SIGCONT)
+        text += pipe.read()
+    if dump.returncode != 0:
+        raise Failed("mydumper fails")
+    rows.unlink()
+    rows.write_bytes(text)
+    expected = "mydumper and myloader succeed, and the table has 1000 rows"
+    try:
+        run("myloader", *login, "--overwrite-tables", "--directory=dump")
+    except Failed:
+        return expected, "mydumper succeeds, and myloader fails"
+    return expected, f"mydumper and myloader succeed, and the table has {server.sql(COUNT)}"
 
 
 def mydumper_ignores_rename(control: bool) -> Outcome:
@@ -149,6 +188,7 @@ DEFECTS = {
     "mariadb-backup-statistics": backup_ignores_statistics,
     "mariadb-backup-redo-is-cut": backup_ignores_end_of_redo,
     "mydumper-last-write": mydumper_last_write,
+    "mydumper-short-write": mydumper_short_write,
     "mydumper-rename": mydumper_ignores_rename,
     "mydumper-deadlock": myloader_deadlocks,
     "mariadb-binlog-full-disk": binlog_ignores_full_disk,
