@@ -126,6 +126,20 @@ TEST(FindingTextTest, TheGapInBarmansIndexIsNamedWhetherBarmanOrTheWholeCommandW
   EXPECT_TRUE(names_of("the whole command was killed at the write to copy/xlog.db at byte 239 by rsync").empty());
 }
 
+TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAnIncrement) {
+  const auto names_of = [](const std::string& error, const std::string& backup) {
+    const std::string reason = "Error on rename of './s2/t1' to './s2_other/t1' (errno: " + error + ")";
+    Finding finding = FindingIn(
+        "mariadb", {"restore.fails", {{"snapshot", 6}, {"reason", reason}, {"complaint", reason}, {"backup", backup}}});
+    finding.minimal.mutable_plan()->add_steps()->mutable_workload()->set_kind(plan::Workload::OWN_COMMANDS);
+    return ResembledNames(finding);
+  };
+  EXPECT_THAT(names_of("155", "mariadb-backup, full, incremental, incremental, then the binlog"),
+              ::testing::ElementsAre("reused-name-loses-table"));
+  EXPECT_TRUE(names_of("155", "mariadb-backup, full, then the binlog").empty());
+  EXPECT_TRUE(names_of("184", "mariadb-backup, full, incremental, then the binlog").empty());
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});

@@ -201,6 +201,8 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "engine-change-loses-table": engine_change_loses_table,
     "replay-doubles-backslash": after_backup(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
                                              question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
+    "dump-doubles-backslash": before_dump(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
+                                          "SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
     "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
                                            question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
     "replay-failed-replace": replay_failed_replace,
