@@ -26,6 +26,12 @@ Finding FailedRestoreIn(const std::string& system, const std::string& reason) {
   return FindingIn(system, check::WithReason("restore.fails", {{"snapshot", 1}, {"complaint", "it fails"}}, reason));
 }
 
+void Choose(Finding& finding, const std::string& name, const std::string& value) {
+  plan::Setting* const setting = finding.minimal.mutable_plan()->add_settings();
+  setting->set_name(name);
+  setting->set_value(value);
+}
+
 TEST(FindingTextTest, OnlyADefectOfTheSameSystemCodeAndFactsIsNamed) {
   constexpr char kTables[] = R"([[
       {"name": "a", "system": "kv", "matches": [{"codes": ["restore.*"], "facts": {"reason": "hash"}}], "defect": "D.", "upstream": "U"},
@@ -111,11 +117,12 @@ TEST(FindingTextTest, WrongRowsAreTakenForLitestreamsLossOnlyInALaterBackupOfAKe
 }
 
 TEST(FindingTextTest, TheGapInBarmansIndexIsNamedWhetherBarmanOrTheWholeCommandWasKilled) {
-  const auto names_of = [](const std::string& fault) {
+  const auto names_of = [](const std::string& fault, const std::string& wal_at_restore = "no-get-wal") {
     Finding finding =
         FindingIn("postgres", {"restore.latest-lacks-commits",
                                {{"kind", "KILL"}, {"fault", fault}, {"count", 3}, {"programs", "barman rsync"}}});
     finding.minimal.mutable_plan()->add_steps()->mutable_drill();
+    Choose(finding, "WAL_AT_RESTORE", wal_at_restore);
     return ResembledNames(finding);
   };
   const auto is_the_gap = ::testing::ElementsAre("barman-index-lacks-segment");
@@ -124,20 +131,29 @@ TEST(FindingTextTest, TheGapInBarmansIndexIsNamedWhetherBarmanOrTheWholeCommandW
               is_the_gap);
   EXPECT_TRUE(names_of("the whole command was killed at the write to main/base/b/backup.info by barman").empty());
   EXPECT_TRUE(names_of("the whole command was killed at the write to copy/xlog.db at byte 239 by rsync").empty());
+  // This restore does not read the index.
+  EXPECT_TRUE(names_of("barman was killed at the write to main/wals/xlog.db at byte 239", "get-wal").empty());
 }
 
 TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAnIncrement) {
-  const auto names_of = [](const std::string& error, const std::string& backup) {
+  const auto names_of = [](const std::string& error, const std::string& backup, const std::string& command = "odd-name",
+                           const std::string& during_backup = "commands") {
     const std::string reason = "Error on rename of './s2/t1' to './s2_other/t1' (errno: " + error + ")";
     Finding finding = FindingIn(
         "mariadb", {"restore.fails", {{"snapshot", 6}, {"reason", reason}, {"complaint", reason}, {"backup", backup}}});
-    finding.minimal.mutable_plan()->add_steps()->mutable_workload()->set_kind(plan::Workload::OWN_COMMANDS);
+    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
+    workload->set_kind(plan::Workload::OWN_COMMANDS);
+    workload->add_commands("move-table");
+    workload->add_commands(command);
+    Choose(finding, "during_backup", during_backup);
     return ResembledNames(finding);
   };
-  EXPECT_THAT(names_of("155", "mariadb-backup, full, incremental, incremental, then the binlog"),
-              ::testing::ElementsAre("reused-name-loses-table"));
+  const std::string chain = "mariadb-backup, full, incremental, incremental, then the binlog";
+  EXPECT_THAT(names_of("155", chain), ::testing::ElementsAre("reused-name-loses-table"));
   EXPECT_TRUE(names_of("155", "mariadb-backup, full, then the binlog").empty());
-  EXPECT_TRUE(names_of("184", "mariadb-backup, full, incremental, then the binlog").empty());
+  EXPECT_TRUE(names_of("184", chain).empty());
+  EXPECT_TRUE(names_of("155", chain, "insert").empty());
+  EXPECT_TRUE(names_of("155", chain, "odd-name", "idle").empty());
 }
 
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
