@@ -156,6 +156,29 @@ TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAn
   EXPECT_TRUE(names_of("155", chain, "odd-name", "idle").empty());
 }
 
+TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {
+  const auto names_of = [](const std::string& table, const std::string& backup,
+                           const std::string& command = "drop-database",
+                           const std::string& during_backup = "commands") {
+    const check::Facts facts = {{"kind", "column"},      {"change", "missing"}, {"count", 232},
+                                {"difference_count", 7}, {"restored", 7},       {"backup", backup}};
+    Finding finding = FindingIn(
+        "mariadb", {"namespaces.restore-differs", facts, {}, {{"column", table + " a", "int", std::nullopt}}});
+    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
+    workload->set_kind(plan::Workload::OWN_COMMANDS);
+    workload->add_commands("move-table");
+    workload->add_commands(command);
+    Choose(finding, "during_backup", during_backup);
+    return ResembledNames(finding);
+  };
+  const std::string full = "mariadb-backup, full";
+  EXPECT_THAT(names_of("s1_other.t2", full), ::testing::ElementsAre("recreated-database-is-empty"));
+  EXPECT_TRUE(names_of("s1.t2", full).empty());
+  EXPECT_TRUE(names_of("s1_other.t2", "mariadb-dump").empty());
+  EXPECT_TRUE(names_of("s1_other.t2", full, "insert").empty());
+  EXPECT_TRUE(names_of("s1_other.t2", full, "drop-database", "idle").empty());
+}
+
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
   Finding finding = FindingIn(
       "valkey", {"counters.lost", {{"name", "c1"}, {"expected", 1000009}, {"seen", "1000003"}, {"in_doubt", 0}}});

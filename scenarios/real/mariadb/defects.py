@@ -84,6 +84,15 @@ def engine_change_loses_table(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
+def recreated_database_is_empty(control: bool) -> Outcome:
+    """A database is dropped and created again during a backup, and gets a table. In the control another database is dropped."""
+    server = with_tables()
+    old = "other" if control else "e"
+    server.sql(f"CREATE DATABASE {old}")
+    server.back_up("full", during=[f"DROP DATABASE {old}", "CREATE DATABASE e", "CREATE TABLE e.t AS SELECT * FROM t"])
+    return compare(server, lambda: restore("full"), "SELECT COUNT(*) FROM e.t")
+
+
 def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
@@ -199,6 +208,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "rename-stops-prepare": rename_stops_prepare,
     "alter-hides-foreign-key": alter_hides_foreign_key,
     "engine-change-loses-table": engine_change_loses_table,
+    "recreated-database-is-empty": recreated_database_is_empty,
     "replay-doubles-backslash": after_backup(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
                                              question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
     "dump-doubles-backslash": before_dump(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
