@@ -163,7 +163,7 @@ TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneT
     const check::Facts facts = {{"kind", "column"},      {"change", "missing"}, {"count", 232},
                                 {"difference_count", 7}, {"restored", 7},       {"backup", backup}};
     Finding finding = FindingIn(
-        "mariadb", {"namespaces.restore-differs", facts, {}, {{"column", table + " a", "int", std::nullopt}}});
+        "mariadb", {"namespaces.restore-differs", facts, {}, {{"column", "\"" + table + " a\"", "int", std::nullopt}}});
     plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
     workload->set_kind(plan::Workload::OWN_COMMANDS);
     workload->add_commands("move-table");
@@ -171,12 +171,12 @@ TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneT
     Choose(finding, "during_backup", during_backup);
     return ResembledNames(finding);
   };
-  const std::string full = "mariadb-backup, full";
-  EXPECT_THAT(names_of("s1_other.t2", full), ::testing::ElementsAre("recreated-database-is-empty"));
-  EXPECT_TRUE(names_of("s1.t2", full).empty());
+  const std::string chain = "mariadb-backup, full, incremental, incremental, then the binlog";
+  EXPECT_THAT(names_of("s1_other.t2", chain), ::testing::ElementsAre("recreated-database-is-empty"));
+  EXPECT_TRUE(names_of("s1.t2", chain).empty());
   EXPECT_TRUE(names_of("s1_other.t2", "mariadb-dump").empty());
-  EXPECT_TRUE(names_of("s1_other.t2", full, "insert").empty());
-  EXPECT_TRUE(names_of("s1_other.t2", full, "drop-database", "idle").empty());
+  EXPECT_TRUE(names_of("s1_other.t2", chain, "insert").empty());
+  EXPECT_TRUE(names_of("s1_other.t2", chain, "drop-database", "idle").empty());
 }
 
 TEST(FindingTextTest, NoWordingHasAPartInIdsOrKnownDefects) {
