@@ -156,6 +156,26 @@ TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAn
   EXPECT_TRUE(names_of("155", chain, "odd-name", "idle").empty());
 }
 
+TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedForEachCommandThatRenamesATable) {
+  const auto names_of = [](const std::string& command) {
+    Finding finding = FindingIn(
+        "mariadb",
+        {"namespaces.contradiction",
+         {{"complaint", "the table \"s3.t 1\" is listed, but can't be read: error 1030"},
+          {"reason", "error 1030: Got error 194 \"Tablespace is missing for a table\" from storage engine InnoDB"},
+          {"restored", 9},
+          {"backup", "mariadb-backup, full, incremental, then the binlog"}}});
+    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
+    workload->set_kind(plan::Workload::OWN_COMMANDS);
+    workload->add_commands(command);
+    return ResembledNames(finding);
+  };
+  for (const char* command : {"rename-table", "odd-name", "move-table"}) {
+    EXPECT_THAT(names_of(command), ::testing::ElementsAre("reused-name-loses-table")) << command;
+  }
+  EXPECT_TRUE(names_of("truncate").empty());
+}
+
 TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {
   const auto names_of = [](const std::string& table, const std::string& backup,
                            const std::string& command = "drop-database",
