@@ -176,6 +176,17 @@ TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedForEachCommandThatRe
   EXPECT_TRUE(names_of("truncate").empty());
 }
 
+TEST(FindingTextTest, ALogThatEndsTooEarlyIsTakenForALateCheckpointOnlyInAnIncrement) {
+  const auto names_of = [](const std::string& backup) {
+    const std::string reason = "mariabackup: error: The log was only applied up to LSN 46973807, instead of 46973823";
+    return ResembledNames(FindingIn(
+        "mariadb",
+        {"restore.fails", {{"snapshot", 10}, {"reason", reason}, {"complaint", reason}, {"backup", backup}}}));
+  };
+  EXPECT_THAT(names_of("mariadb-backup, full, incremental"), ::testing::ElementsAre("checkpoint-stops-prepare"));
+  EXPECT_TRUE(names_of("mariadb-backup, full").empty());
+}
+
 TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {
   const auto names_of = [](const std::string& table, const std::string& backup,
                            const std::string& command = "drop-database",

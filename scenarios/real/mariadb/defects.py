@@ -93,6 +93,17 @@ def recreated_database_is_empty(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"), "SELECT COUNT(*) FROM e.t")
 
 
+def checkpoint_stops_prepare(control: bool) -> Outcome:
+    """The server takes a checkpoint just after an incremental backup has asked where the log ends. The control takes a full one."""
+    server = with_tables()
+    server.back_up("full")
+    # The tool has the log flushed first under its lock for DDL, and then under that for commits.
+    at_flushes = iter(["UPDATE t SET name = 'x'", "SET GLOBAL innodb_log_checkpoint_now = ON"])
+    with server.relay("later", "ENGINE LOGS", lambda: server.sql(next(at_flushes, "DO 0"))) as login:
+        run("mariadb-backup", *login, "--backup", "--target-dir=later", *["--incremental-basedir=full"] * (not control))
+    return compare(server, lambda: restore("later") if control else restore("full", "later"))
+
+
 def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statement comes during an incremental backup, and the earlier one before it. The control takes a second full one."""
@@ -209,6 +220,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "alter-hides-foreign-key": alter_hides_foreign_key,
     "engine-change-loses-table": engine_change_loses_table,
     "recreated-database-is-empty": recreated_database_is_empty,
+    "checkpoint-stops-prepare": checkpoint_stops_prepare,
     "replay-doubles-backslash": after_backup(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
                                              question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
     "dump-doubles-backslash": before_dump(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],

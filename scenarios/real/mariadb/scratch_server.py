@@ -114,16 +114,16 @@ class Server:
     def back_up(self, name: str, basis: str = "", during: Sequence[str] = (), stage: str = "BLOCK_DDL") -> None:
         """The statements of `during` are sent after the backup has copied InnoDB's files, and before it enters that stage."""
         self.checkpoint()
-        with self.relay(name, stage, lambda: during and self.sql(*during)) as login:
+        with self.relay(name, f"BACKUP STAGE {stage}", lambda: during and self.sql(*during)) as login:
             run("mariadb-backup", *login, "--backup", f"--target-dir={name}", *[f"--incremental-basedir={basis}"] * bool(basis))
 
     @contextlib.contextmanager
-    def relay(self, name: str, stage: str, action: Callable[[], object]) -> Iterator[list[str]]:
-        """Yields options for logging in. A backup that uses them waits for the action before it enters that stage."""
+    def relay(self, name: str, statement: str, action: Callable[[], object]) -> Iterator[list[str]]:
+        """Yields options for logging in. A backup that uses them waits for the action each time before it sends the statement."""
         with socket.socket(socket.AF_UNIX) as listener:
             listener.bind(f"{name}.sock")
             listener.listen()
-            threading.Thread(target=self._relay, args=(listener, action, stage), daemon=True).start()
+            threading.Thread(target=self._relay, args=(listener, action, statement), daemon=True).start()
             yield [*self.login, f"--socket={os.path.abspath(name)}.sock"]
 
     def dump(self) -> Server:
@@ -142,12 +142,12 @@ class Server:
         new.sql("source binlog.sql")
         return new
 
-    def _relay(self, listener: socket.socket, action: Callable[[], object], stage: str) -> None:
+    def _relay(self, listener: socket.socket, action: Callable[[], object], statement: str) -> None:
         with contextlib.suppress(OSError), listener.accept()[0] as tool, socket.socket(socket.AF_UNIX) as server:
-            threading.Thread(target=self._relay, args=(listener, action, stage), daemon=True).start()  # for the tool's next connection
+            threading.Thread(target=self._relay, args=(listener, action, statement), daemon=True).start()  # for the tool's next connection
             server.connect(f"{self.data}.sock")
             while data := (source := select.select([tool, server], [], [])[0][0]).recv(1 << 16):
-                if f"BACKUP STAGE {stage}".encode() in data:
+                if statement.encode() in data:
                     action()
                 (server if source is tool else tool).sendall(data)
 

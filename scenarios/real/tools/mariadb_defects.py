@@ -172,7 +172,7 @@ def backup_ignores_end_of_redo(control: bool) -> Outcome:
         resource.prlimit(tool.pid, resource.RLIMIT_FSIZE, (size, size))
         server.sql(f"INSERT INTO t SELECT seq FROM seq_101_to_{rows}")
 
-    with server.relay("backup", "BLOCK_COMMIT", fill_disk_and_commit) as login:
+    with server.relay("backup", "BACKUP STAGE BLOCK_COMMIT", fill_disk_and_commit) as login:
         # Like Python, the tool ignores the signal of the limit, so that its write fails.
         tool = subprocess.Popen(["mariadb-backup", *login, "--backup", "--target-dir=backup"], stderr=subprocess.PIPE,
                                 restore_signals=False)
