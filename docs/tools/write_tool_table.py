@@ -41,7 +41,7 @@ DEFECTS = {
     "volumes": "",
     "mariadb-dump": "dump-.*|alter-hides-foreign-key",
     "mydumper": "mydumper-.*|dump-rounds-float",
-    "mariadb-backup": "mariadb-backup-.*|(import|swap|rename|reused-name|recreated|checkpoint)-.*|archive-table-returns|engine-change-.*",
+    "mariadb-backup": "(mariadb-backup|import|swap|rename|reused-name|recreated|checkpoint|rebuild|engine-change|archive-table)-.*",
     "mariadb-binlog": "mariadb-binlog-.*|replay-.*",
     "mysqldump": "(mysql)?dump-.*",
     "mysql-clone": "clone-.*",

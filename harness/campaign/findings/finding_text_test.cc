@@ -156,7 +156,7 @@ TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAn
   EXPECT_TRUE(names_of("155", chain, "odd-name", "idle").empty());
 }
 
-TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedForEachCommandThatRenamesATable) {
+TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedByWhetherThePlanRenamesOrRebuilds) {
   const auto names_of = [](const std::string& command) {
     Finding finding = FindingIn(
         "mariadb",
@@ -173,6 +173,7 @@ TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedForEachCommandThatRe
   for (const char* command : {"rename-table", "odd-name", "move-table"}) {
     EXPECT_THAT(names_of(command), ::testing::ElementsAre("reused-name-loses-table")) << command;
   }
+  EXPECT_THAT(names_of("rebuild-table"), ::testing::ElementsAre("rebuild-loses-table"));
   EXPECT_TRUE(names_of("truncate").empty());
 }
 

@@ -14,7 +14,7 @@ import pwd
 import sys
 import tempfile
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 
 from scratch_server import Disk, Failed, Server, cleanup, restore, run
 
@@ -101,6 +101,33 @@ def checkpoint_stops_prepare(control: bool) -> Outcome:
     at_flushes = iter(["UPDATE t SET name = 'x'", "SET GLOBAL innodb_log_checkpoint_now = ON"])
     with server.relay("later", "ENGINE LOGS", lambda: server.sql(next(at_flushes, "DO 0"))) as login:
         run("mariadb-backup", *login, "--backup", "--target-dir=later", *["--incremental-basedir=full"] * (not control))
+    return compare(server, lambda: restore("later") if control else restore("full", "later"))
+
+
+def rebuild_loses_table(control: bool) -> Outcome:
+    """A rebuild of a table is under way when a full backup ends, and an incremental one follows. The control takes a second full one."""
+    server = with_tables("--innodb-log-file-size=128M")  # The rebuild must not overwrite what the backup has yet to copy.
+    server.sql("INSERT INTO t SELECT seq, 't' FROM seq_1001_to_500000")
+    server.checkpoint()
+    with ThreadPoolExecutor(1) as pool:
+        def await_state(state: str) -> None:
+            while server.sql(f"SELECT COUNT(*) FROM information_schema.processlist WHERE state = '{state}'") == "0":
+                if rebuilds[0].done():
+                    raise Failed(f"the rebuild was not seen in the state '{state}'")
+
+        def at_lock() -> None:
+            if rebuilds:
+                await_state("Waiting for backup lock")
+                server.checkpoint()
+            else:
+                rebuilds.append(pool.submit(server.sql, "ALTER TABLE t FORCE"))
+                await_state("altering table")
+
+        rebuilds: list[Future[str]] = []
+        with server.relay("full", "BACKUP STAGE BLOCK_", at_lock) as login:  # first that for DDL, then that for commits
+            run("mariadb-backup", *login, "--backup", "--target-dir=full")
+        rebuilds[0].result()
+    server.back_up("later", "" if control else "full")
     return compare(server, lambda: restore("later") if control else restore("full", "later"))
 
 
@@ -221,6 +248,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "engine-change-loses-table": engine_change_loses_table,
     "recreated-database-is-empty": recreated_database_is_empty,
     "checkpoint-stops-prepare": checkpoint_stops_prepare,
+    "rebuild-loses-table": rebuild_loses_table,
     "replay-doubles-backslash": after_backup(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
                                              question="SELECT LENGTH(comment) FROM mysql.proc WHERE db = 'd'"),
     "dump-doubles-backslash": before_dump(["SET sql_mode = NO_BACKSLASH_ESCAPES", COMMENTED], [COMMENTED],
