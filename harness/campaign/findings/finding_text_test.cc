@@ -178,14 +178,16 @@ TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedByWhetherThePlanRena
 }
 
 TEST(FindingTextTest, ALogThatEndsTooEarlyIsTakenForALateCheckpointOnlyInAnIncrement) {
-  const auto names_of = [](const std::string& backup) {
-    const std::string reason = "mariabackup: error: The log was only applied up to LSN 46973807, instead of 46973823";
+  const auto names_of = [](const std::string& backup, const std::string& end = "46973823") {
+    const std::string reason = "mariabackup: error: The log was only applied up to LSN 46973807, instead of " + end;
     return ResembledNames(FindingIn(
         "mariadb",
         {"restore.fails", {{"snapshot", 10}, {"reason", reason}, {"complaint", reason}, {"backup", backup}}}));
   };
   EXPECT_THAT(names_of("mariadb-backup, full, incremental"), ::testing::ElementsAre("checkpoint-stops-prepare"));
   EXPECT_TRUE(names_of("mariadb-backup, full").empty());
+  // The defect leaves a gap of 16, of which a pattern can check the last digit.
+  EXPECT_TRUE(names_of("mariadb-backup, full, incremental", "46983331").empty());
 }
 
 TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {

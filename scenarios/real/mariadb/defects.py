@@ -101,6 +101,8 @@ def checkpoint_stops_prepare(control: bool) -> Outcome:
     at_flushes = iter(["UPDATE t SET name = 'x'", "SET GLOBAL innodb_log_checkpoint_now = ON"])
     with server.relay("later", "ENGINE LOGS", lambda: server.sql(next(at_flushes, "DO 0"))) as login:
         run("mariadb-backup", *login, "--backup", "--target-dir=later", *["--incremental-basedir=full"] * (not control))
+    if next(at_flushes, None):
+        raise Failed("the tool has not had the log flushed twice")
     return compare(server, lambda: restore("later") if control else restore("full", "later"))
 
 
