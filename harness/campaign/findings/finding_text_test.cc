@@ -32,6 +32,12 @@ void Choose(Finding& finding, const std::string& name, const std::string& value)
   setting->set_value(value);
 }
 
+void Send(Finding& finding, const std::vector<std::string>& commands) {
+  plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
+  workload->set_kind(plan::Workload::OWN_COMMANDS);
+  for (const std::string& command : commands) workload->add_commands(command);
+}
+
 TEST(FindingTextTest, OnlyADefectOfTheSameSystemCodeAndFactsIsNamed) {
   constexpr char kTables[] = R"([[
       {"name": "a", "system": "kv", "matches": [{"codes": ["restore.*"], "facts": {"reason": "hash"}}], "defect": "D.", "upstream": "U"},
@@ -141,10 +147,7 @@ TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAn
     const std::string reason = "Error on rename of './s2/t1' to './s2_other/t1' (errno: " + error + ")";
     Finding finding = FindingIn(
         "mariadb", {"restore.fails", {{"snapshot", 6}, {"reason", reason}, {"complaint", reason}, {"backup", backup}}});
-    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
-    workload->set_kind(plan::Workload::OWN_COMMANDS);
-    workload->add_commands("move-table");
-    workload->add_commands(command);
+    Send(finding, {"move-table", command});
     Choose(finding, "during_backup", during_backup);
     return ResembledNames(finding);
   };
@@ -165,9 +168,7 @@ TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedByWhetherThePlanRena
           {"reason", "error 1030: Got error 194 \"Tablespace is missing for a table\" from storage engine InnoDB"},
           {"restored", 9},
           {"backup", "mariadb-backup, full, incremental, then the binlog"}}});
-    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
-    workload->set_kind(plan::Workload::OWN_COMMANDS);
-    workload->add_commands(command);
+    Send(finding, {command});
     return ResembledNames(finding);
   };
   for (const char* command : {"rename-table", "odd-name", "move-table"}) {
@@ -198,10 +199,7 @@ TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneT
                                 {"difference_count", 7}, {"restored", 7},       {"backup", backup}};
     Finding finding = FindingIn(
         "mariadb", {"namespaces.restore-differs", facts, {}, {{"column", "\"" + table + " a\"", "int", std::nullopt}}});
-    plan::Workload* const workload = finding.minimal.mutable_plan()->add_steps()->mutable_workload();
-    workload->set_kind(plan::Workload::OWN_COMMANDS);
-    workload->add_commands("move-table");
-    workload->add_commands(command);
+    Send(finding, {"move-table", command});
     Choose(finding, "during_backup", during_backup);
     return ResembledNames(finding);
   };
