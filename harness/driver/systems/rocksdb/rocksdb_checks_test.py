@@ -105,6 +105,13 @@ class Checks(unittest.TestCase):
         moments: Moments = [("", full), ("write", full | {merged: "v"}), ("ingest", {}), ("write", later | {merged: "m"})]
         self.assertIn("is restored without a command ingest", self.restore({"s1.": moments}, full | later | {merged: "v,m"}))
 
+    def test_a_merge_is_not_blamed_for_the_value_that_a_lost_command_has_left_under_it(self) -> None:
+        merged, later = "row: default:s1.a", {"row: default:s1.b": "v"}
+        for lost in ("ingest", "write"):
+            self.begin()
+            moments: Moments = [("", {merged: "v,m1"}), (lost, {}), ("write merge", later | {merged: "m2"})]
+            self.assertIn(f"came during the backup: {lost}\n", self.restore({"s1.": moments}, later | {merged: "v,m1,m2"}))
+
     def test_a_lost_command_is_named_although_only_a_deletion_follows_it(self) -> None:
         self.begin()
         full = {f"row: s1.f:s1.k{i}": "v" for i in range(5)}

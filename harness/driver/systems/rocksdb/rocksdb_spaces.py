@@ -51,10 +51,15 @@ def distance_of(state: Content, found: Content) -> int:
     return sum(not key.startswith(rows_of_lone_families) for key in keys)
 
 
+def shows(state: Content, key: str, found: Content) -> bool:
+    """Says whether `found` has the last write to a key of the state. A merge appends its value to any other, after a comma."""
+    return key in state and key in found and state[key].split(",")[-1] in found[key].split(",")
+
+
 def first_lacked(states: list[Content], near: int, found: Content) -> int:
     """Each difference from the state `near` is blamed on the command that it lacks, or else on the next one."""
     def lacks(i: int, key: str) -> bool:
-        return states[i].get(key) != states[i - 1].get(key) and all(
+        return states[i].get(key) != states[i - 1].get(key) and not shows(states[i], key, found) and all(
             state[key] != found.get(key) for state in states[i:] if key in state)
 
     return min(max((i for i in range(1, near + 1) if lacks(i, one.key)), default=near + 1)
