@@ -3,10 +3,10 @@
 # and so that none of Holdfast's libraries and tests appear among those of the project.
 include(ExternalProject)
 
-# The project's compiler is taken if it can build Holdfast, and otherwise the default one.
+# The project's compiler is taken if it can build Holdfast, and otherwise the default one. With CXX="ccache c++" it has arguments.
 set(compiler)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16)
-  set(compiler -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER})
+  set(compiler -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} "-DCMAKE_CXX_COMPILER_ARG1=${CMAKE_CXX_COMPILER_ARG1}")
 endif()
 
 ExternalProject_Add(holdfast
