@@ -263,6 +263,16 @@ class RemediesOfShells(InFolder):
         self.find(2, HIDDEN_DUMP, "wait $! || exit 1")
         self.mend(("wait", "wait $! || exit 1"))
 
+    def test_a_process_substitution_fails(self) -> None:
+        self.write("set -euo pipefail", f'{SQLITE} ".backup /tmp/copy"', f"cat <(gzip </tmp/copy) >{DATED}.db.gz", "rm /tmp/copy")
+        self.find(4, "A failed step is reported as a success.", "Use a pipe with `set -o pipefail`, or a temporary file.")
+        self.mend(("cat <(gzip </tmp/copy)", "gzip </tmp/copy | cat"))
+
+    def test_the_last_try_fails(self) -> None:
+        self.write("set -e", "for try in 1; do", f'  {SQLITE} ".backup {DATED}.db" && break', "done", "true")
+        self.find(4, HIDDEN_DUMP, "Note the success before `break`")
+        self.mend(("&& break", "&& saved=yes && break"), ("true", '[ "$saved" = yes ] || exit 1'))
+
     def test_a_dump_lacks_the_version(self) -> None:
         self.write(f"{SQLITE} .dump >{DATED}.db")
         self.find(2, "`.dump` does not save user_version and application_id.", ".backup")

@@ -101,6 +101,12 @@ class Remedies(InFolder):
                                     kind="KILL", fault="pg_dump was killed")
             self.assertEqual("pipefail" in remedy, position == 1)
 
+    def test_the_program_that_a_random_plan_has_struck_is_blamed(self) -> None:
+        for fault in ("gzip was killed", "the disk was full when gzip wrote to a.gz at byte 0", "the closing of a.gz by gzip failed",
+                      "the disk was full at the write to a.gz at byte 0 by gzip", "the connection of gzip broke at step 2 of the command"):
+            remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a >a", "gzip <a | cat >a.gz", kind="KILL", fault=fault)
+            self.assertIn("pipefail", remedy, fault)
+
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
         for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", "s=$?", use, kind="KILL", fault="pg_dump was killed")

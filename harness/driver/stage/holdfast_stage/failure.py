@@ -4,6 +4,8 @@ from __future__ import annotations
 import re
 from typing import Any
 
+STRUCK_PROGRAM = r"^(\S+) was killed|^the connection of (\S+) broke|^the disk was full (?:when (\S+) wrote|at .* by (\S+)$)| by (\S+) failed$"
+
 
 class Failure:
     """The arguments are a Plan, its Violation and its Cause, in the JSON form of protobuf."""
@@ -18,8 +20,8 @@ class Failure:
         self.night = sum(drill["action"] == "BACKUP" for drill in drills)
         self.failed_nights = struck.count(struck[-1]) if struck else 0
         place = struck[-1].get("call", {}) if struck else {}
-        # A random plan leaves it open which program is struck.
-        self.program: str = place.get("program") or "".join(re.findall(r"^(\S+) was killed", self.facts.get("fault", "")))
+        named = re.search(STRUCK_PROGRAM, self.facts.get("fault", ""))  # A random plan leaves it open which program is struck.
+        self.program: str = place.get("program") or ("".join(named.groups("")) if named else "")
         # A broken connection ends the client of Redis with SIGPIPE, so the status is that of its other calls.
         self.has_program_succeeded = self.facts.get("program_status") == "0" and not (
             self.program.endswith("-cli") and self.facts["kind"] == "CUT")
