@@ -181,6 +181,11 @@ class Recipes(unittest.TestCase):
         self.change("backup", '".backup $copy"', """'PRAGMA wal_checkpoint(TRUNCATE)' >&2; cp "$SQLITE_DATABASE" $copy""")
         self.assertIn("PAUSE at cp read-data", self.call(1, "enumerate", "--folders=0", "--fault=PAUSE"))
 
+    def test_a_torn_copy_that_passes_its_own_check_is_found(self) -> None:
+        self.change("backup", '".backup $copy"', """'PRAGMA wal_checkpoint(TRUNCATE)' >&2; cp "$SQLITE_DATABASE" $copy
+            test "$(sqlite3 $copy 'PRAGMA integrity_check')" = ok""")
+        self.assertIn("a transaction and a checkpoint passed while cp", self.call(1, "enumerate", "--folders=0", "--fault=PAUSE"))
+
     def test_a_power_loss_removes_a_lock_only_from_memory(self) -> None:
         self.change("backup", "name=", f"lock=/var/tmp/{self.top.name}.lock; mkdir $lock || rm *.gz; name=")
         self.change("backup", "echo $name.gz", "rmdir $lock; echo $name.gz")

@@ -251,6 +251,10 @@ absl::StatusOr<CommandRun> LoadedAction::RunCommand(RepositoryFault* fault) {
 }
 
 absl::Status LoadedAction::Meanwhile() {
+  if (drill_.call().is_brief()) {
+    if (system_.nodes().IsUp(1) && writer_.Commit(kLockedAfter)) Checkpoint();
+    return absl::OkStatus();
+  }
   if (drill_.fault() == Drill::PAUSE) {
     for (int i = 0; i < kCheckpointsInAPause; ++i) LetTimePass();
     return absl::OkStatus();

@@ -116,8 +116,8 @@ std::string PlaceText(const Drill::Call& call) {
 }
 
 // Returns what tells such a fault from the plain one of the same name.
-const char* ExtentText(bool kills_all, bool stays_full) {
-  return kills_all ? " of all" : stays_full ? " to the end" : "";
+const char* ExtentText(bool kills_all, bool stays_full, bool is_brief) {
+  return kills_all ? " of all" : stays_full ? " to the end" : is_brief ? " for a moment" : "";
 }
 
 // Returns those kinds that need entries of this rule, and adds all kinds and their programs to `places`.
@@ -126,7 +126,7 @@ std::vector<Drill::Call> NewKinds(std::vector<Drill::Call> kinds, const FaultRul
   if (rule.is_once) return {};
   const std::string fault =
       absl::StrCat(restores ? "restore " : "", Drill::Fault_Name(rule.fault),
-                   ExtentText(rule.kills_all, rule.stays_full), rule.is_after ? " after " : " at ");
+                   ExtentText(rule.kills_all, rule.stays_full, rule.is_brief), rule.is_after ? " after " : " at ");
   std::set<std::string> programs;
   std::erase_if(kinds, [&](const Drill::Call& kind) {
     const std::string program = absl::StrCat(fault, kind.program(), " ", kind.operation());
@@ -180,6 +180,7 @@ Step StruckStep(Step step, const FaultRule& rule, const Drill::Call& kind, uint3
   if (rule.fault == Drill::KILL || rule.fault == Drill::POWER) drill->mutable_call()->set_is_after(rule.is_after);
   drill->mutable_call()->set_kills_all(rule.kills_all);
   drill->mutable_call()->set_stays_full(rule.stays_full);
+  drill->mutable_call()->set_is_brief(rule.is_brief);
   if (rule.fault == Drill::POWER) step.set_salt(rule.is_after ? kLosesData : kLosesAll);
   if (restores && rule.fault == Drill::EXPIRY) step.set_salt(0);  // It chooses the backup that expires.
   if (rule.fault != Drill::CHANGES) return step;
@@ -535,7 +536,7 @@ std::string EntryText(const ListEntry& entry) {
     if (drill.action() == Drill::BACKUP && !drill.is_calm()) absl::StrAppend(&text, " at pace ", drill.pace());
     if (fault == Drill::NO_FAULT) continue;
     absl::StrAppend(&text, " ", Drill::Fault_Name(fault),
-                    ExtentText(drill.call().kills_all(), drill.call().stays_full()));
+                    ExtentText(drill.call().kills_all(), drill.call().stays_full(), drill.call().is_brief()));
     const char* const side = drill.call().is_after()           ? " after "
                              : StandsStillBefore(drill.call()) ? " before "
                                                                : " at ";

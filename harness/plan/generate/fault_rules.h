@@ -24,6 +24,7 @@ struct FaultRule {
   bool is_often_overlooked = false;
   bool kills_all = false;   // as in Drill::Call
   bool stays_full = false;  // as in Drill::Call
+  bool is_brief = false;    // as in Drill::Call
 };
 
 // The mistakes that are most common come first. A request that comes first or last has no data behind it, so requests
@@ -65,6 +66,8 @@ inline constexpr std::array kWriterRules = {
     FaultRule{Drill::PAUSE, kRequestCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::PAUSE, kOpenDataCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::PAUSE, kReadDataCall, kMiddle},
+    // A script that checks its copy may refuse what a long pause has torn, and accept what a brief one has.
+    FaultRule{.fault = Drill::PAUSE, .operation = kReadDataCall, .occurrences = kMiddle, .is_brief = true},
     FaultRule{Drill::PAUSE, kAnyWriteCall, kFirst, /*is_once=*/true},
     FaultRule{Drill::CHANGES, kAnyWriteCall, kMiddle, /*is_once=*/true},
     FaultRule{Drill::CHANGES, kRequestCall, Occurrences(kMiddle | kLast)},

@@ -127,6 +127,7 @@ absl::Status CheckDrillFaults(const Drill& drill) {
       (drill.action() != Drill::BACKUP || drill.fault() != Drill::FULL_DISK || IsSystemCall(drill.call()))) {
     return faults::Refuse("stays_full needs the fault FULL_DISK of a backup, at an operation on the repository");
   }
+  if (drill.call().is_brief() && drill.fault() != Drill::PAUSE) return faults::Refuse("is_brief needs the fault PAUSE");
   return absl::OkStatus();
 }
 
@@ -155,6 +156,7 @@ class DrillKind final : public StepKind {
     const auto during = [&drill](Drill::Fault fault) -> std::string {
       if (fault == Drill::KILL && drill.call().kills_all()) return " (the whole command is killed meanwhile)";
       if (fault == Drill::FULL_DISK && drill.call().stays_full()) return " (the disk fills up and stays full)";
+      if (fault == Drill::PAUSE && drill.call().is_brief()) return " (it stands still for a moment meanwhile)";
       if (fault == Drill::POWER_AFTER) return " (the power goes right afterwards)";
       return fault == Drill::NO_FAULT ? "" : absl::StrCat(" (", DrillFaultText(fault), " meanwhile)");
     };

@@ -38,7 +38,9 @@ std::string OperationText(faults::DiskOperation operation, const Strike& strike)
   }
 }
 
-const char* MeanwhileText(Drill::Fault fault) {
+const char* MeanwhileText(const Strike& strike) {
+  const Drill::Fault fault = strike.fault;
+  if (strike.place && strike.place->is_brief()) return "a transaction and a checkpoint passed";
   if (fault == Drill::CHANGES) return "native commands ran";
   return fault == Drill::PAUSE ? "checkpoints passed" : fault == Drill::TWICE ? "a second backup ran" : "an expiry ran";
 }
@@ -61,7 +63,7 @@ std::string StrikeOnDiskText(const std::string& operation, const Strike& strike)
     case Drill::POWER:
       return absl::StrCat("the power went ", when, by, " (", strike.file_system, ")");
     default:
-      return absl::StrCat(MeanwhileText(strike.fault), " while the command stood still ", side, operation, by);
+      return absl::StrCat(MeanwhileText(strike), " while the command stood still ", side, operation, by);
   }
 }
 
@@ -99,7 +101,7 @@ std::string StrikeText(const Strike& strike) {
     case Drill::KILL:
       return absl::StrCat(strike.program, " was killed", when);
     default:
-      return absl::StrCat(MeanwhileText(strike.fault), " while ", strike.program, " stood still", when);
+      return absl::StrCat(MeanwhileText(strike), " while ", strike.program, " stood still", when);
   }
 }
 

@@ -31,18 +31,19 @@ CREATE VIEW totals AS SELECT account, sum(amount) FROM orders GROUP BY account;
 CREATE TRIGGER keep_accounts BEFORE DELETE ON accounts BEGIN SELECT RAISE(ABORT, 'accounts stay; always'); END;
 PRAGMA user_version = 17; PRAGMA application_id = 1215261796;
 INSERT INTO accounts SELECT value, 'owner ' || value, 100 FROM generate_series(1, 20);
-INSERT INTO orders (id, account, amount, note) SELECT value, 1 + value % 20, value / 4.0, printf('%.200c', 'n')
-  FROM generate_series(1, 300);
-DELETE FROM orders WHERE id > 290;
 INSERT INTO sample_values (value) VALUES (NULL), (''), (x''), (x'00ff0a'), ('it''s "Zürich" 東京 😀'), ('a' || char(10, 13, 9) || '\\n'),
   (9223372036854775807), (-9223372036854775808), (0.1), (1.0), (1e300), ('007'), (printf('%.2000000c', 'v')),
   ('before' || char(0) || 'after');
+INSERT INTO orders (id, account, amount, note) SELECT value, 1 + value % 20, value / 4.0, printf('%.200c', 'n')
+  FROM generate_series(1, 300);
+DELETE FROM orders WHERE id > 290;
 INSERT INTO "Audit Log" (id) VALUES (0);
 INSERT INTO without_key VALUES (1, 'twice'), (1, 'twice'), (2, NULL);
 INSERT INTO documents VALUES ('first', 'a backup that was never restored'), ('second', 'is only a hope');
 INSERT INTO places VALUES (1, -1.5, 2.25), (2, 10, 20);
 ANALYZE orders;"""
-# The table, the id of a row, and the statement that changes it. The rows lie in distant pages.
+# The table, the id of a row, and the statement that changes it. The large value lies between the accounts and the orders, so
+# a copy is torn wherever a transaction meets it.
 TRANSACTION = [
     ("accounts", "1 + {n} % 20", "UPDATE accounts SET balance = balance - {n} WHERE id = {id};"),
     ("orders", "1 + {n} * 37 % 290", "UPDATE orders SET amount = {n}, note = 'transaction {n}' WHERE id = {id};"),
