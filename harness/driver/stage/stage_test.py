@@ -107,6 +107,13 @@ class Remedies(InFolder):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a >a", "gzip <a | cat >a.gz", kind="KILL", fault=fault)
             self.assertIn("pipefail", remedy, fault)
 
+    def test_only_a_retry_and_only_a_file_of_a_process_get_their_remedies(self) -> None:
+        for line, advice in (("pg_dump a && break", "Note the success"), ("if pg_dump a; then break; fi", "Note the success"),
+                             ("pg_dump a | gzip && break", "pipefail"), ("if ! pg_dump a; then break; fi", "Let the branch"),
+                             ("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
+            remedy = self.remedy_of("backup.hides-failure", "", "for a in 1 2; do", line, "done", kind="KILL", fault="pg_dump was killed")
+            self.assertIn(advice, remedy, line)
+
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
         for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a | gzip", "s=$?", use, kind="KILL", fault="pg_dump was killed")

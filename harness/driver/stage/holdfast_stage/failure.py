@@ -4,7 +4,8 @@ from __future__ import annotations
 import re
 from typing import Any
 
-STRUCK_PROGRAM = r"^(\S+) was killed|^the connection of (\S+) broke|^the disk was full (?:when (\S+) wrote|at .* by (\S+)$)| by (\S+) failed$"
+STRUCK_PROGRAM = (r"^(\S+) was killed|^the connection of (\S+) broke| by (\S+) failed$|"
+                  r"^the disk was full (?:when (\S+) wrote|at .* by (\S+)$)")
 
 
 class Failure:

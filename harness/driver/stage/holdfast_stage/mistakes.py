@@ -120,12 +120,10 @@ def _how_to_report(call: Call) -> str:
         then += ", with `set -o pipefail`" * bool(not has_pipefail and re.search(r"\|&? *(tee|logger)\b", code))
         ends_script = False
     ending = "." if ends_script else f", and {then}."
-    if re.search(rf"[<>]\([^()]*({program})", line):
-        return "The status of a process substitution is lost. Use a pipe with `set -o pipefail`, or a temporary file" + ending
-    if re.search(r"(&&|\bthen) *break\b", f"{line} {following}" if line.endswith("then") else line):
-        return "The script goes on when the last try has failed. Note the success before `break`, and use `exit 1` if there was none."
     if source.LOSES_STATUS.match(line):
         return "The status of this substitution is lost. Assign it by itself, with `set -o pipefail`: `value=$(...) || exit 1`."
+    if re.search(rf"[<>]\([^()]*({program})", line):
+        return "The status of a process substitution is lost. Use a pipe with `set -o pipefail`, or a temporary file" + ending
     if re.search(PIPE_IN_INNER_SHELL, line) and "pipefail" not in line:
         return "The inner shell has its own options. Run the pipe with `bash -o pipefail -c`" + ending
     tested = re.findall(r"PIPESTATUS\[(\d)\]", line + following)
@@ -133,6 +131,8 @@ def _how_to_report(call: Call) -> str:
         return "That tests only one program of the pipe. Use `set -o pipefail`, test `$?`" + ending
     if re.search(PIPE, line) and not has_pipefail and not tested:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
+    if re.search(r"(&&|\bthen) *break\b", f"{line} {following}" if line.endswith("then") else line) and not re.search(r"!|\|\|", line):
+        return "The script goes on when the last try has failed. Note the success before `break`, and use `exit 1` if there was none."
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
     trap = source.with_functions("\n".join(re.findall(r"\btrap .* (?:EXIT|0)\b", code)), call.file)

@@ -16,7 +16,8 @@ COMMANDS: dict[str, str] = {}
 BEFORE_COMMAND = re.compile(r"^\s*(?:(?:if|elif|then|else|do|while|until|!|\{|exec|env|nice|time|sudo(?: -u \S+)?|\w+=\S*)\s+)*")
 ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
-LOSES_STATUS = re.compile(r"\s*((for|local|export|declare|readonly|echo|done|mapfile)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
+LOSES_STATUS = re.compile(
+    r"\s*((for|local|export|declare|readonly|echo|done|mapfile|readarray)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
 ASSIGNMENT = re.compile(
     r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
