@@ -171,7 +171,8 @@ class Calls {
     out << page;
   }
 
-  // dump PREFIX prints the families, keys and prepared transactions that begin with it. Long values become digests.
+  // dump PREFIX prints the families, keys and prepared transactions that begin with it. Long values become digests,
+  // which end with the last operand that was merged into them.
   void Dump(const std::string& prefix, std::ostream& out) const {
     constexpr size_t kBytesShown = 40;
     PrintOutline(prefix, out);
@@ -180,6 +181,8 @@ class Calls {
       out << "row: " << Escaped(family) << ":" << Escaped(row.key().ToString()) << " = "
           << Escaped(value.substr(0, kBytesShown));
       if (value.size() > kBytesShown) out << "..." << value.size() << "/" << std::hash<std::string>()(value);
+      const size_t comma = value.rfind(',');
+      if (comma != std::string::npos && value.size() > kBytesShown) out << Escaped(value.substr(comma, kBytesShown));
       out << "\n";
     });
   }

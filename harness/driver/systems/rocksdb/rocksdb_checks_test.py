@@ -220,6 +220,11 @@ class Points(unittest.TestCase):
         self.assertEqual(ask(f"backup {folder}/copy end"), ["end"])
         self.assertEqual(self.serve(folder + "/copy").ask("dump s."), ["row: default:s.early = 1", "row: default:s.first = 1"])
 
+    def test_the_digest_of_a_long_value_ends_with_its_last_merge(self) -> None:
+        ask = self.serve(self.enterContext(tempfile.TemporaryDirectory())).ask
+        ask("write put default s.a v*1000 merge default s.a m1 merge default s.a m2")
+        self.assertRegex(ask("dump s.")[0], r" = v{40}\.\.\.1006/\d+,m2$")
+
     def test_a_survey_finds_one_changed_byte_among_several_pages(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory())
         server, groups, fingerprints = self.serve(folder + "/db"), Groups(folder), []
