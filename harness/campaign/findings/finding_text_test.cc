@@ -216,6 +216,36 @@ TEST(FindingTextTest, AFailedPrepareIsTakenForADefectOfIncrementsOnlyIfItApplied
   EXPECT_TRUE(names_of(corrupt, "").empty());
 }
 
+TEST(FindingTextTest, AFileThatPrepareCannotOpenIsTakenForASwapOnlyAfterTwoIncrements) {
+  const auto names_of = [](const std::string& backup, const std::string& command) {
+    const std::string error = "mariadb-backup --prepare: error: can't open ./s1/t3.ibd";
+    Finding finding = FindingIn(
+        "mariadb", {"restore.fails", {{"snapshot", 9}, {"reason", error}, {"complaint", error}, {"backup", backup}}});
+    Send(finding, {command});
+    return ResembledNames(finding);
+  };
+  const std::string chain = "mariadb-backup, full, incremental, incremental";
+  EXPECT_THAT(names_of(chain, "swap-tables"), ::testing::ElementsAre("swap-stops-next-prepare"));
+  EXPECT_TRUE(names_of(chain, "truncate").empty());
+  EXPECT_TRUE(names_of("mariadb-backup, full, incremental", "swap-tables").empty());
+}
+
+TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump) {
+  const auto names_of = [](const std::string& seen, const std::string& backup, const std::string& command) {
+    const check::Facts facts = {{"kind", "position"},    {"change", "changed"}, {"count", 107},
+                                {"difference_count", 1}, {"restored", 6},       {"backup", backup}};
+    Finding finding =
+        FindingIn("mariadb", {"namespaces.restore-differs", facts, {}, {{"position", R"("s2.q")", R"("-15")", seen}}});
+    Send(finding, {command});
+    return ResembledNames(finding);
+  };
+  const std::string dump = "mariadb-dump --single-transaction";
+  EXPECT_THAT(names_of(R"("-1")", dump, "alter-sequence"), ::testing::ElementsAre("dump-sequence-position"));
+  EXPECT_TRUE(names_of(R"("-11")", dump, "alter-sequence").empty());
+  EXPECT_TRUE(names_of(R"("-1")", dump, "next-value").empty());
+  EXPECT_TRUE(names_of(R"("-1")", "mariadb-backup, full", "alter-sequence").empty());
+}
+
 TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {
   const auto names_of = [](const std::string& table, const std::string& backup,
                            const std::string& command = "drop-database",

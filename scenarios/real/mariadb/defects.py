@@ -146,6 +146,16 @@ def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], 
     return show
 
 
+def swap_stops_next_prepare(control: bool) -> Outcome:
+    """The steps of swap-loses-table, and then one more increment. In the control the tables keep their names."""
+    server = with_tables()
+    server.back_up("full")
+    server.sql("DO 0" if control else SWAP)
+    server.back_up("later", "full", ["TRUNCATE u"])
+    server.back_up("last", "later")
+    return compare(server, lambda: restore("full", "later", "last"))
+
+
 def after_backup(statements: list[str], instead: list[str], *options: str, question: str = "") -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statements, or in the control the others, come after a backup, and the binlog has to bring them back."""
@@ -223,6 +233,7 @@ UNVERSIONED = [*VERSIONING, "ALTER TABLE t ADD n int WITHOUT SYSTEM VERSIONING"]
 VIEWS = ["CREATE VIEW v AS SELECT id FROM t", "CREATE VIEW w AS SELECT id FROM v WITH CHECK OPTION"]
 COMMENTED = r"CREATE PROCEDURE p() COMMENT 'a\\b' DO 0"
 FULL_HISTORY = ["ALTER TABLE t ADD SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LIMIT 9 AUTO", "DELETE FROM t"]
+COUNTED_DOWN = ["CREATE SEQUENCE q INCREMENT -1 NOCACHE", "SELECT NEXTVAL(q) FROM seq_1_to_9"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
@@ -261,6 +272,9 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
                                            question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
     "replay-failed-replace": replay_failed_replace,
+    "swap-stops-next-prepare": swap_stops_next_prepare,
+    "dump-sequence-position": before_dump([*COUNTED_DOWN, "ALTER SEQUENCE q INCREMENT 1"], COUNTED_DOWN,
+                                          "SELECT next_not_cached_value FROM q"),
 }
 
 
