@@ -110,6 +110,9 @@ class Remedies(InFolder):
     def test_only_a_retry_and_only_a_file_of_a_process_get_their_remedies(self) -> None:
         for line, advice in (("pg_dump a && break", "Note the success"), ("if pg_dump a; then break; fi", "Note the success"),
                              ("pg_dump a | gzip && break", "pipefail"), ("if ! pg_dump a; then break; fi", "Let the branch"),
+                             ("pg_dump a && break || sleep 5", "Note the success"), ("pg_dump a | gzip && break", "if no try"),
+                             ('if pg_dump a; then break; else echo "failed!"; fi', "Note the success"),
+                             ('PGPASSWORD="secret!" pg_dump a && break', "Note the success"),
                              ("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
             remedy = self.remedy_of("backup.hides-failure", "", "for a in 1 2; do", line, "done", kind="KILL", fault="pg_dump was killed")
             self.assertIn(advice, remedy, line)

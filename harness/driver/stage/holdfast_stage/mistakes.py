@@ -120,6 +120,10 @@ def _how_to_report(call: Call) -> str:
         then += ", with `set -o pipefail`" * bool(not has_pipefail and re.search(r"\|&? *(tee|logger)\b", code))
         ends_script = False
     ending = "." if ends_script else f", and {then}."
+    before_break = re.match(r"(.*?)(&&|\bthen) *break\b", f"{line} {following}" if line.endswith("then") else line)
+    is_retry = before_break and not re.search(r"(^|\s)!\s|\|\|", before_break[1])
+    if is_retry:
+        ending = ", and use `exit 1` if no try has succeeded."
     if source.LOSES_STATUS.match(line):
         return "The status of this substitution is lost. Assign it by itself, with `set -o pipefail`: `value=$(...) || exit 1`."
     if re.search(rf"[<>]\([^()]*({program})", line):
@@ -131,7 +135,7 @@ def _how_to_report(call: Call) -> str:
         return "That tests only one program of the pipe. Use `set -o pipefail`, test `$?`" + ending
     if re.search(PIPE, line) and not has_pipefail and not tested:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
-    if re.search(r"(&&|\bthen) *break\b", f"{line} {following}" if line.endswith("then") else line) and not re.search(r"!|\|\|", line):
+    if is_retry:
         return "The script goes on when the last try has failed. Note the success before `break`, and use `exit 1` if there was none."
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
