@@ -217,30 +217,51 @@ TEST(FindingTextTest, AFailedPrepareIsTakenForADefectOfIncrementsOnlyIfItApplied
 }
 
 TEST(FindingTextTest, AFileThatPrepareCannotOpenIsTakenForASwapOnlyAfterTwoIncrements) {
-  const auto names_of = [](const std::string& backup, const std::string& command) {
+  const auto names_of = [](const std::string& backup, const std::string& command, const std::string& other = "insert") {
     const std::string error = "mariadb-backup --prepare: error: can't open ./s1/t3.ibd";
     Finding finding = FindingIn(
         "mariadb", {"restore.fails", {{"snapshot", 9}, {"reason", error}, {"complaint", error}, {"backup", backup}}});
-    Send(finding, {command});
+    Send(finding, {command, other});
     return ResembledNames(finding);
   };
   const std::string chain = "mariadb-backup, full, incremental, incremental";
+  EXPECT_THAT(names_of(chain, "swap-tables", "import"), ::testing::ElementsAre("import-stops-prepare"));
   EXPECT_THAT(names_of(chain, "swap-tables"), ::testing::ElementsAre("swap-stops-next-prepare"));
   EXPECT_TRUE(names_of(chain, "truncate").empty());
   EXPECT_TRUE(names_of("mariadb-backup, full, incremental", "swap-tables").empty());
 }
 
+TEST(FindingTextTest, AReplayThatLacksATablespaceIsTakenForASwapOnlyAfterAnIncrement) {
+  const auto names_of = [](const std::string& backup, const std::string& command) {
+    const std::string error = R"(Got error 194 "Tablespace is missing for a table" from storage engine InnoDB)";
+    Finding finding = FindingIn(
+        "mariadb", {"restore.fails", {{"snapshot", 9}, {"reason", error}, {"complaint", error}, {"backup", backup}}});
+    Send(finding, {command});
+    Choose(finding, "during_backup", "idle");
+    return ResembledNames(finding);
+  };
+  const std::string chain = "mariadb-backup, full, incremental, then the binlog";
+  EXPECT_THAT(names_of(chain, "swap-tables"), ::testing::ElementsAre("swap-loses-idle-table"));
+  EXPECT_TRUE(names_of(chain, "truncate").empty());
+  EXPECT_TRUE(names_of("mariadb-backup, full, then the binlog", "swap-tables").empty());
+}
+
 TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump) {
-  const auto names_of = [](const std::string& seen, const std::string& backup, const std::string& command) {
+  const auto names_of = [](const std::string& seen, const std::string& backup, const std::string& command,
+                           const std::string& other_kind = "position") {
     const check::Facts facts = {{"kind", "position"},    {"change", "changed"}, {"count", 107},
-                                {"difference_count", 1}, {"restored", 6},       {"backup", backup}};
-    Finding finding =
-        FindingIn("mariadb", {"namespaces.restore-differs", facts, {}, {{"position", R"("s2.q")", R"("-15")", seen}}});
+                                {"difference_count", 2}, {"restored", 6},       {"backup", backup}};
+    Finding finding = FindingIn(
+        "mariadb", {"namespaces.restore-differs",
+                    facts,
+                    {},
+                    {{"position", R"("s2.q")", R"("-15")", seen}, {other_kind, R"("s4.q")", R"("-15")", seen}}});
     Send(finding, {command});
     return ResembledNames(finding);
   };
   const std::string dump = "mariadb-dump --single-transaction";
   EXPECT_THAT(names_of(R"("-1")", dump, "alter-sequence"), ::testing::ElementsAre("dump-sequence-position"));
+  EXPECT_TRUE(names_of(R"("-1")", dump, "alter-sequence", "table").empty());
   EXPECT_TRUE(names_of(R"("-11")", dump, "alter-sequence").empty());
   EXPECT_TRUE(names_of(R"("-1")", dump, "next-value").empty());
   EXPECT_TRUE(names_of(R"("-1")", "mariadb-backup, full", "alter-sequence").empty());

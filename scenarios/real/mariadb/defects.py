@@ -146,6 +146,19 @@ def during_increment(statement: str, earlier: str = "DO 0") -> Callable[[bool], 
     return show
 
 
+def swap_loses_idle_table(control: bool) -> Outcome:
+    """A swap, a checkpoint and a truncation come before an incremental backup. In the control the checkpoint is the last of them."""
+    server = with_tables()
+    server.back_up("full")
+    server.sql(SWAP)
+    server.checkpoint()
+    server.sql("TRUNCATE u")
+    if control:
+        server.checkpoint()
+    run("mariadb-backup", *server.login, "--backup", "--target-dir=later", "--incremental-basedir=full")  # back_up takes a checkpoint.
+    return compare(server, lambda: restore("full", "later"))
+
+
 def swap_stops_next_prepare(control: bool) -> Outcome:
     """The steps of swap-loses-table, and then one more increment. In the control the tables keep their names."""
     server = with_tables()
@@ -272,6 +285,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
                                            question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
     "replay-failed-replace": replay_failed_replace,
+    "swap-loses-idle-table": swap_loses_idle_table,
     "swap-stops-next-prepare": swap_stops_next_prepare,
     "dump-sequence-position": before_dump([*COUNTED_DOWN, "ALTER SEQUENCE q INCREMENT 1"], COUNTED_DOWN,
                                           "SELECT next_not_cached_value FROM q"),
