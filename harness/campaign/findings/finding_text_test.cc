@@ -246,6 +246,19 @@ TEST(FindingTextTest, AReplayThatLacksATablespaceIsTakenForASwapOnlyAfterAnIncre
   EXPECT_TRUE(names_of("mariadb-backup, full, then the binlog", "swap-tables").empty());
 }
 
+TEST(FindingTextTest, AGtidOutOfOrderIsTakenForARecoveredAlterOnlyOnAParallelReplica) {
+  const auto names_of = [](const std::string& query, const std::string& threads) {
+    const check::Facts facts = {{"complaint", "a replica has stopped with error 1950"},
+                                {"reason", "would create an out-of-order sequence number. Query: '" + query + "'"}};
+    Finding finding = FindingIn("mariadb", {"namespaces.contradiction", facts});
+    Choose(finding, "slave_parallel_threads", threads);
+    return ResembledNames(finding);
+  };
+  EXPECT_THAT(names_of("ALTER TABLE t3 ADD c3 int", "4"), ::testing::ElementsAre("recovered-alter-stops-replica"));
+  EXPECT_TRUE(names_of("ALTER TABLE t3 ADD c3 int", "0").empty());
+  EXPECT_TRUE(names_of("COMMIT", "4").empty());
+}
+
 TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump) {
   const auto names_of = [](const std::string& seen, const std::string& backup, const std::string& command,
                            const std::string& other_kind = "position") {

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Shows a defect of MariaDB without Holdfast: defects.py DEFECT [--control].
 
-The programs are those in PATH. Servers live in a temporary directory and listen on a socket there; if this script runs as root, it
-becomes the user mysql. A power loss needs root. With --control, the one step that matters is left out or changed. The exit status
-is 1 if the defect shows, 0 if it does not, and 2 if the steps could not be carried out.
+The programs are those in PATH. Servers live in a temporary directory and listen on a socket there, or on loopback for a replica; if this
+script runs as root, it becomes the user mysql. A power loss and strace need root. With --control, the one step that matters is left out or
+changed. The exit status is 1 if the defect shows, 0 if it does not, and 2 if the steps could not be carried out.
 """
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import argparse
 import contextlib
 import os
 import pwd
+import socket
 import sys
 import tempfile
 from collections.abc import Callable
@@ -237,6 +238,29 @@ def partitions_not_synced(control: bool) -> Outcome:
     return expected, server.answer("SELECT COUNT(*) FROM t")
 
 
+def recovered_alter_stops_replica(control: bool) -> Outcome:
+    """The source dies before an ALTER TABLE is in its binlog, and a parallel replica follows. In the control it dies afterwards."""
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    source = with_tables("--log-bin=binlog", "--skip-networking=OFF", "--bind-address=127.0.0.1", f"--port={port}")
+    alter = "ALTER TABLE t ADD n int"
+    if control:
+        source.sql(alter)
+        source.kill()
+    else:
+        source.die_at_write("binlog.000001", alter)
+    source.start()
+    source.sql(*(f"UPDATE u SET name = 'x' WHERE id = {row}" for row in range(1, 21)))
+    replica = Server("replica", "--server-id=2", "--log-bin=binlog", "--log-slave-updates", "--gtid-strict-mode",
+                     "--slave-parallel-threads=4")
+    replica.sql("DROP DATABASE d", "RESET MASTER", f"CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT={port}, MASTER_USER='root'",
+                "START SLAVE", f"DO MASTER_GTID_WAIT('{source.sql('SELECT @@gtid_binlog_pos')}', 10)")
+    status = run("mariadb", *replica.login, "--vertical", text="SHOW SLAVE STATUS").split()
+    if status[status.index("Slave_IO_Running:") + 1] != "Yes":
+        raise Failed("the replica has not connected")
+    return "replication error 0", f"replication error {status[status.index('Last_SQL_Errno:') + 1]}"
+
+
 EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES"]
 IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
@@ -285,6 +309,7 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "replay-lacks-partition": after_backup([*FULL_HISTORY, "LOCK TABLES t WRITE"], [*FULL_HISTORY, "UPDATE t SET name = 'x'"],
                                            question="SELECT COUNT(*) FROM information_schema.partitions WHERE table_name = 't'"),
     "replay-failed-replace": replay_failed_replace,
+    "recovered-alter-stops-replica": recovered_alter_stops_replica,
     "swap-loses-idle-table": swap_loses_idle_table,
     "swap-stops-next-prepare": swap_stops_next_prepare,
     "dump-sequence-position": before_dump([*COUNTED_DOWN, "ALTER SEQUENCE q INCREMENT 1"], COUNTED_DOWN,

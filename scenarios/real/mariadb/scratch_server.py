@@ -1,4 +1,7 @@
-"""Servers of MariaDB for the scripts of defects.py. They live in the working directory, and listen only on a socket there."""
+"""Servers of MariaDB for the scripts of defects.py. They live in the working directory, and listen on a socket there.
+
+Only the source of a replica listens on loopback too.
+"""
 from __future__ import annotations
 
 import contextlib
@@ -71,7 +74,7 @@ class Server:
     def __init__(self, name: str, *options: str) -> None:
         self.data = os.path.abspath(name)
         self.login = ["--no-defaults", "--user=root", f"--socket={self.data}.sock"]
-        self._options = ["--no-defaults", f"--datadir={self.data}", f"--tmpdir={os.getcwd()}", *OPTIONS, *options]
+        self._options = ["--no-defaults", f"--datadir={self.data}", f"--tmpdir={os.getcwd()}", "--skip-networking", *OPTIONS, *options]
         self._own_options = options
         is_new = not os.path.exists(name)
         if is_new:
@@ -81,7 +84,7 @@ class Server:
             run("mariadb", *self.login, text="CREATE DATABASE d")
 
     def start(self) -> None:
-        self._process = subprocess.Popen(["mariadbd", *self._options, "--skip-networking", f"--socket={self.data}.sock",
+        self._process = subprocess.Popen(["mariadbd", *self._options, f"--socket={self.data}.sock",
                                           f"--log-error={self.data}.log", "--skip-stack-trace"], stderr=subprocess.DEVNULL)
         cleanup.callback(self.kill)
         deadline = time.monotonic() + START_S_MAX
@@ -95,6 +98,16 @@ class Server:
     def kill(self) -> None:
         self._process.kill()
         self._process.wait()
+
+    def die_at_write(self, file: str, statement: str) -> None:
+        """Sends the statement, and lets strace kill the server just before it writes to that file of its directory."""
+        with as_root():
+            tracer = subprocess.Popen(["strace", "-f", "-o", os.devnull, f"-p{self._process.pid}", f"-P{self.data}/{file}",
+                                       "--inject=write,pwrite64:error=EIO:signal=KILL"], stderr=subprocess.PIPE, text=True)
+        if not tracer.stderr or "attached" not in tracer.stderr.readline() or "ERROR 2013" not in self.answer(statement):
+            raise Failed("strace has not killed the server")
+        tracer.communicate()
+        self.kill()
 
     def sql(self, *statements: str) -> str:
         """Sends the statements in one session, and returns their results on one line."""
