@@ -259,6 +259,17 @@ TEST(FindingTextTest, AGtidOutOfOrderIsTakenForARecoveredAlterOnlyOnAParallelRep
   EXPECT_TRUE(names_of("COMMIT", "4").empty());
 }
 
+TEST(FindingTextTest, AGtidOutOfOrderInAReplayIsNamedAfterTheCommandsOfThePlan) {
+  const auto names_of = [](const std::vector<std::string>& commands) {
+    Finding finding = FailedRestoreIn("mariadb", "ERROR 1950 (HY000) at line 9; mariadb-backup, full, then the binlog");
+    Send(finding, commands);
+    return ResembledNames(finding);
+  };
+  EXPECT_THAT(names_of({"copy-table"}), ::testing::ElementsAre("replay-copy-gtid"));
+  EXPECT_THAT(names_of({"copy-table", "next-value"}), ::testing::ElementsAre("replay-sequence-gtid"));
+  EXPECT_TRUE(names_of({"insert"}).empty());
+}
+
 TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump) {
   const auto names_of = [](const std::string& seen, const std::string& backup, const std::string& command,
                            const std::string& other_kind = "position") {
