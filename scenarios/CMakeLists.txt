@@ -102,7 +102,7 @@ holdfast_command_test(ordinary_user_etcd LABELS scenario server etcd COMMAND ${h
 string(JOIN "|" only_at_night
   "mongodb-(dump-with-oplog|stopped-copy|export-as-json|restore-without-gzip|hard-links)"
   "postgres-(directory-dump|stopped-copy|nightly-script|no-large-objects|no-database-settings|no-passwords|same-database-each-time)"
-  "postgres-(dump-through-terminal|base-backup-without-wal|no-tablespace)"
+  "postgres-(dump-through-terminal|base-backup|reset-wal|no-tablespace)"
   "redis-(fetched-rdb|rdb-ignored|restore-by-download)")
 foreach(system postgres mongodb redis etcd)
   set(cases ${here}/backups/backups_test.py ${holdfast} ${system} --programs=${systems}/${system})
@@ -116,19 +116,20 @@ endforeach()
 holdfast_command_test(backups_sandbox LABELS scenario server postgres COMMAND ${here}/backups/sandbox_test.py ${holdfast})
 holdfast_command_test(backups_harm LABELS scenario server sqlite COMMAND ${here}/backups/harm_test.py ${holdfast})
 holdfast_sampled_test(backups_fault_list SYSTEM sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Scripts
-  SAMPLE stays_atomic keeps_its_file works_only_once pointer_that_is_not_synced have_room only_a_trap
-         without_a_check for_other_flags)
+  SAMPLE keeps_its_file works_only_once pointer_that_is_not_synced have_room lock_that_only_a_trap for_other_flags)
 holdfast_sampled_test(recipes_fault_list SYSTEM sqlite COMMAND ${here}/backups/fault_list_test.py ${holdfast} Recipes
-  SAMPLE changed_recipe own_processes names_a_shard share_a_temporary_file counts_a_failed_backup is_torn only_from_memory)
-holdfast_command_test(backups_comparison LABELS scenario server sqlite COMMAND ${here}/backups/comparison_test.py ${holdfast} Sqlite)
-holdfast_command_test(backups_comparison_postgres LABELS scenario server postgres COMMAND ${here}/backups/comparison_test.py ${holdfast} Postgres)
+  SAMPLE own_processes share_a_temporary_file is_torn)
+holdfast_sampled_test(backups_comparison SYSTEM sqlite COMMAND ${here}/backups/comparison_test.py ${holdfast} Sqlite
+  SAMPLE change_the_original fresh_machine true_count meets_the_users_data load_runs_once)
+holdfast_sampled_test(backups_comparison_postgres SYSTEM postgres COMMAND ${here}/backups/comparison_test.py ${holdfast} Postgres
+  SAMPLE what_it_does_not_cover grant_on_a_catalog shown_as_it_is)
 holdfast_command_test(backups_stalls LABELS scenario server sqlite COMMAND ${here}/backups/stall_test.py ${holdfast} Stalls)
 holdfast_command_test(backups_stalls_long LABELS nightly sqlite postgres TIMEOUT 3600
   COMMAND ${here}/backups/stall_test.py ${holdfast} EveryPartAtEveryMoment)
 
 # Scripts that know nothing of Holdfast.
 set(try_test ${here}/backups/try_test.py ${holdfast})
-holdfast_command_test(try_sqlite LABELS scenario server sqlite COMMAND ${try_test} Sqlite)
+holdfast_sampled_test(try_sqlite SYSTEM sqlite COMMAND ${try_test} Sqlite SAMPLE mails_its_failures can_not_be_tested in_every_output)
 holdfast_command_test(stage_of_other_commands LABELS scenario server sqlite COMMAND ${try_test} OtherCommands)
 holdfast_command_test(try_as_ordinary_user LABELS scenario server postgres COMMAND ${try_test} OrdinaryUser)
 holdfast_command_test(try_shells LABELS nightly sqlite COMMAND ${try_test} RemediesOfShells)
@@ -145,14 +146,13 @@ endforeach()
 set(recipes_test ${here}/recipes/recipes_test.py ${holdfast})
 holdfast_command_test(recipes_folders LABELS scenario COMMAND ${here}/recipes/commands_test.py ${holdfast} Folders)
 holdfast_sampled_test(recipes_files SYSTEM sqlite COMMAND ${here}/recipes/commands_test.py ${holdfast} Sqlite
-  SAMPLE sandbox_hides bare_tool cuts_the_list_short has_no_place missing_interpreter)
+  SAMPLE sandbox_hides cuts_the_list_short has_no_place missing_interpreter)
 holdfast_command_test(recipes_litestream LABELS scenario server litestream
   COMMAND env LITESTREAM_PREFIX=${systems}/litestream ${here}/recipes/commands_test.py ${holdfast} Litestream)
 holdfast_command_test(recipes_mysql LABELS nightly mysql
   COMMAND env MYSQL_PREFIX=${systems}/mysql ${here}/recipes/commands_test.py ${holdfast} Mysql)
 holdfast_command_test(recipes_etcd LABELS scenario server etcd COMMAND ${here}/recipes/commands_test.py ${holdfast} Etcd)
-holdfast_sampled_test(recipes_postgres SYSTEM postgres COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres
-  SAMPLE bare_sync)
+holdfast_command_test(recipes_postgres_long LABELS nightly postgres TIMEOUT 3600 COMMAND ${here}/recipes/commands_test.py ${holdfast} Postgres)
 holdfast_command_test(recipes_right LABELS scenario server postgres COMMAND ${recipes_test} right "--only=^(pg_dump|volumes)$")
 holdfast_command_test(recipes_schemes LABELS nightly sqlite TIMEOUT 3600 COMMAND ${here}/recipes/schemes_test.py ${holdfast})
 foreach(system etcd mariadb postgres)
