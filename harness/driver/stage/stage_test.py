@@ -113,9 +113,20 @@ class Remedies(InFolder):
                              ("pg_dump a && break || sleep 5", "Note the success"), ("pg_dump a | gzip && break", "if no try"),
                              ('if pg_dump a; then break; else echo "failed!"; fi', "Note the success"),
                              ('PGPASSWORD="secret!" pg_dump a && break', "Note the success"),
+                             ("pg_dump a && { echo saved; break; }", "Note the success"), ("pg_dump a; [ $? != 0 ] && break", "Let the"),
+                             ("if pg_dump a; then\necho saved\nbreak\nfi", "Note the success"),
+                             ("if pg_dump a; then\necho saved\nelse\nbreak\nfi", "Let the branch"),
+                             ("pg_dump a; if [ $? -ne 0 ]; then break; fi", "Let the branch"),
+                             ("until pg_dump a; do\n((++n < 3)) || break\ndone", "Use `exit 1` if no try"),
                              ("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
             remedy = self.remedy_of("backup.hides-failure", "", "for a in 1 2; do", line, "done", kind="KILL", fault="pg_dump was killed")
             self.assertIn(advice, remedy, line)
+
+    def test_a_retry_that_exits_gets_the_remedy_for_what_hides_its_exit(self) -> None:
+        for loop in ("pg_dump a && break || { [ $a -lt 2 ] || exit 1; }\ndone", "pg_dump a && ok=1 && break\ndone\n[ $ok = 1 ] || exit 1"):
+            remedy = self.remedy_of("backup.hides-failure", "", "trap 'rm lock; exit 0' EXIT", "for a in 1 2; do", loop,
+                                    kind="KILL", fault="pg_dump was killed")
+            self.assertIn("The trap for EXIT", remedy, loop)
 
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
         for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):

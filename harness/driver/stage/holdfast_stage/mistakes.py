@@ -98,6 +98,23 @@ def _test_exits(call: Call) -> bool:
     return bool(re.search(r"\bexit +[^0]", source.with_functions(branch, call.file)))
 
 
+def _retry_of(call: Call, program: str) -> tuple[str, bool] | None:
+    """If a loop repeats the call until it succeeds, returns how to end the script after the last try, and whether that is done."""
+    rest = "\n".join(text for number, text in source.lines_of(call.file).items() if number >= call.line)
+    loop, *after = re.split(r"(?m)(?:^|;)\s*done\b.*\n?", rest, maxsplit=1)
+    # Quoted text has no operators, unless it is a part of the program's name or of a command.
+    bare = re.sub(r""""[^"\n]*"|'[^'\n]*'""", lambda text: text[0] if re.search(program, text[0]) else "", loop)
+    condition = rf"[^!;\n]*?(?:{program})(?:(?!\|\|)[^;\n])*?"
+    if re.match(rf"\s*until {condition}(;|\n)", bare):
+        advice = "use `exit 1` if no try has succeeded"
+    elif re.match(rf"{condition}&& *(\{{[^}}]*)?\bbreak\b|\s*if {condition}[;\n]\s*then((?!\b(el(se|if)|fi)\b)[\s\S])*\bbreak\b", bare):
+        advice = "note the success before `break`, and use `exit 1` if no try has succeeded"
+    else:
+        return None
+    test = re.match(r"\s*(if\b[\s\S]*?\bfi\b|(\[|\(\(|test\b).*)", "".join(after))
+    return advice, bool(re.search(r"\bexit +[^0]", source.with_functions(f"{loop}\n{test[0] if test else ''}", call.file)))
+
+
 def _how_to_report(call: Call) -> str:
     """REQUIRES: the call's program has exited with an error."""
     code, lines = source.code_of([call.file]), source.lines_of(call.file)
@@ -115,15 +132,13 @@ def _how_to_report(call: Call) -> str:
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
     ends_script = _test_exits(call) if is_tested else (source.has_errexit(call.file, call.line) and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
+    if retry := _retry_of(call, program):
+        then, ends_script = retry
     if call.subshells > len(re.findall(r"[(`]", re.split(program, line)[0])):
         then = f"{'mind that the failure' if ends_script else then + '. That'} ends only a subshell, so test its status too"
         then += ", with `set -o pipefail`" * bool(not has_pipefail and re.search(r"\|&? *(tee|logger)\b", code))
         ends_script = False
     ending = "." if ends_script else f", and {then}."
-    before_break = re.match(r"(.*?)(&&|\bthen) *break\b", f"{line} {following}" if line.endswith("then") else line)
-    is_retry = before_break and not re.search(r"(^|\s)!\s|\|\|", before_break[1])
-    if is_retry:
-        ending = ", and use `exit 1` if no try has succeeded."
     if source.LOSES_STATUS.match(line):
         return "The status of this substitution is lost. Assign it by itself, with `set -o pipefail`: `value=$(...) || exit 1`."
     if re.search(rf"[<>]\([^()]*({program})", line):
@@ -135,14 +150,12 @@ def _how_to_report(call: Call) -> str:
         return "That tests only one program of the pipe. Use `set -o pipefail`, test `$?`" + ending
     if re.search(PIPE, line) and not has_pipefail and not tested:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
-    if is_retry:
-        return "The script goes on when the last try has failed. Note the success before `break`, and use `exit 1` if there was none."
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
     trap = source.with_functions("\n".join(re.findall(r"\btrap .* (?:EXIT|0)\b", code)), call.file)
     if ends_script and re.search(r"\bexit 0", trap):
         return "The trap for EXIT replaces the status. Leave out its `exit 0`."
-    return f"The script goes on after the failure. {then[0].upper()}{then[1:]}."
+    return f"The script goes on {'when the last try has failed' if retry else 'after the failure'}. {then[0].upper()}{then[1:]}."
 
 
 def _names_restored_copy(stage: Stage, call: Call) -> bool:
