@@ -156,7 +156,7 @@ TEST(FindingTextTest, AFailedRenameInAReplayIsTakenForALostTablespaceOnlyAfterAn
   EXPECT_TRUE(names_of("155", "mariadb-backup, full, then the binlog").empty());
   EXPECT_TRUE(names_of("184", chain).empty());
   EXPECT_TRUE(names_of("155", chain, "insert").empty());
-  EXPECT_TRUE(names_of("155", chain, "odd-name", "idle").empty());
+  EXPECT_THAT(names_of("155", chain, "odd-name", "idle"), ::testing::ElementsAre("reused-name-loses-table"));
 }
 
 TEST(FindingTextTest, ALostTablespaceAfterAnIncrementIsNamedByWhetherThePlanRenamesOrRebuilds) {
@@ -196,13 +196,14 @@ TEST(FindingTextTest, ACorruptTableIsTakenForARebuiltOneOnlyAfterAnIncrement) {
 }
 
 TEST(FindingTextTest, AFailedPrepareIsTakenForADefectOfIncrementsOnlyIfItAppliedOne) {
-  const auto names_of = [](const std::string& error, const std::string& detail) {
+  const auto names_of = [](const std::string& error, const std::string& detail,
+                           const std::string& command = "rename-table") {
     const check::Facts facts = {{"snapshot", 10},
                                 {"reason", error + "; detail: " + detail},
                                 {"complaint", error},
                                 {"backup", "mariadb-backup, full, incremental"}};
     Finding finding = FindingIn("mariadb", {"restore.fails", facts});
-    Send(finding, {"rename-table"});
+    Send(finding, {command});
     return ResembledNames(finding);
   };
   const std::string short_log = "mariabackup: error: The log was only applied up to LSN";
@@ -213,6 +214,8 @@ TEST(FindingTextTest, AFailedPrepareIsTakenForADefectOfIncrementsOnlyIfItApplied
 
   const std::string corrupt = "InnoDB: Cannot apply log to [page id: space=6, page number=4] of corrupted file 't.ibd'";
   EXPECT_THAT(names_of(corrupt, "while applying an increment"), ::testing::ElementsAre("reused-name-stops-prepare"));
+  EXPECT_THAT(names_of(corrupt, "while applying an increment", "swap-tables"),
+              ::testing::ElementsAre("reused-name-stops-prepare"));
   EXPECT_TRUE(names_of(corrupt, "").empty());
 }
 
@@ -232,16 +235,17 @@ TEST(FindingTextTest, AFileThatPrepareCannotOpenIsTakenForASwapOnlyAfterTwoIncre
 }
 
 TEST(FindingTextTest, AReplayThatLacksATablespaceIsTakenForASwapOnlyAfterAnIncrement) {
-  const auto names_of = [](const std::string& backup, const std::string& command) {
+  const auto names_of = [](const std::string& backup, const std::string& command, const std::string& during = "idle") {
     const std::string error = R"(Got error 194 "Tablespace is missing for a table" from storage engine InnoDB)";
     Finding finding = FindingIn(
         "mariadb", {"restore.fails", {{"snapshot", 9}, {"reason", error}, {"complaint", error}, {"backup", backup}}});
     Send(finding, {command});
-    Choose(finding, "during_backup", "idle");
+    Choose(finding, "during_backup", during);
     return ResembledNames(finding);
   };
   const std::string chain = "mariadb-backup, full, incremental, then the binlog";
   EXPECT_THAT(names_of(chain, "swap-tables"), ::testing::ElementsAre("swap-loses-idle-table"));
+  EXPECT_THAT(names_of(chain, "swap-tables", "commands"), ::testing::ElementsAre("swap-loses-table"));
   EXPECT_TRUE(names_of(chain, "truncate").empty());
   EXPECT_TRUE(names_of("mariadb-backup, full, then the binlog", "swap-tables").empty());
 }
@@ -259,15 +263,35 @@ TEST(FindingTextTest, AGtidOutOfOrderIsTakenForARecoveredAlterOnlyOnAParallelRep
   EXPECT_TRUE(names_of("COMMIT", "4").empty());
 }
 
-TEST(FindingTextTest, AGtidOutOfOrderInAReplayIsNamedAfterTheCommandsOfThePlan) {
-  const auto names_of = [](const std::vector<std::string>& commands) {
-    Finding finding = FailedRestoreIn("mariadb", "ERROR 1950 (HY000) at line 9; mariadb-backup, full, then the binlog");
-    Send(finding, commands);
-    return ResembledNames(finding);
-  };
-  EXPECT_THAT(names_of({"copy-table"}), ::testing::ElementsAre("replay-copy-gtid"));
-  EXPECT_THAT(names_of({"copy-table", "next-value"}), ::testing::ElementsAre("replay-sequence-gtid"));
-  EXPECT_TRUE(names_of({"insert"}).empty());
+// Returns the names of a replay that fails in a plan with all the commands that are known to stop one.
+std::vector<std::string> NamesOfFailedReplay(const std::string& reason, const std::string& format = "ROW") {
+  Finding finding = FindingIn(
+      "mariadb", {"restore.fails", {{"reason", reason}, {"backup", "mariadb-backup, full, then the binlog"}}});
+  Send(finding, {"copy-table", "next-value", "update-join"});
+  Choose(finding, "binlog_format", format);
+  Choose(finding, "engines", "all");
+  return ResembledNames(finding);
+}
+
+TEST(FindingTextTest, AGtidOutOfOrderInAReplayIsNamedAfterTheTransactionBefore) {
+  const std::string error = "ERROR 1950 (HY000) at line 9";
+  const std::string after = error + "; detail: the transaction before it has: ";
+  EXPECT_THAT(NamesOfFailedReplay(after + "CREATE TABLE `t2` ("), ::testing::ElementsAre("replay-copy-gtid"));
+  EXPECT_TRUE(NamesOfFailedReplay(after + "CREATE TABLE `t2` (", "MIXED").empty());
+  EXPECT_THAT(NamesOfFailedReplay(after + "UPDATE t2 x JOIN lasting y"), ::testing::ElementsAre("replay-join-gtid"));
+  EXPECT_THAT(NamesOfFailedReplay(after + "REPLACE INTO lasting VALUES (NEXTVAL(q))"),
+              ::testing::ElementsAre("replay-sequence-gtid"));
+  EXPECT_TRUE(NamesOfFailedReplay(after + "DELETE FROM t2").empty());
+  // Findings that released versions have stored lack the detail.
+  EXPECT_THAT(NamesOfFailedReplay(error), ::testing::ElementsAre("replay-sequence-gtid"));
+}
+
+TEST(FindingTextTest, ADuplicateInAReplayIsKnownOnlyIfItsInsertWasLoggedAsFailed) {
+  const std::string error = "ERROR 1062 (23000) at line 9: Duplicate entry '56' for key 'PRIMARY'";
+  EXPECT_THAT(
+      NamesOfFailedReplay(error + "; detail: the statement was logged with this error: INSERT INTO t2", "MIXED"),
+      ::testing::ElementsAre("replay-failed-insert"));
+  EXPECT_TRUE(NamesOfFailedReplay(error, "MIXED").empty());
 }
 
 TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump) {

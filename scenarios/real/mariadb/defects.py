@@ -191,6 +191,18 @@ def replay_failed_replace(control: bool) -> Outcome:
     return compare(server, lambda: server.replay("full"))
 
 
+def replay_failed_insert(control: bool) -> Outcome:
+    """An INSERT into a table of MyISAM fails at its second row. The control logs rows instead of statements."""
+    server = with_tables("--log-bin=binlog", *["--binlog-format=ROW"] * control)
+    server.back_up("full")
+    server.sql("ALTER TABLE u ENGINE=MyISAM")
+    answer = server.answer("INSERT INTO u (id) VALUES (-1), (1)")
+    if "ERROR 1062" not in answer:
+        raise Failed(f"the row was no duplicate: {answer}")
+    server.sql("UPDATE t SET name = 'x'")
+    return compare(server, lambda: server.replay("full"))
+
+
 def before_dump(statements: list[str], instead: list[str], question: str) -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """The statements, or in the control the others, come before a dump."""
@@ -271,6 +283,7 @@ VIEWS = ["CREATE VIEW v AS SELECT id FROM t", "CREATE VIEW w AS SELECT id FROM v
 COMMENTED = r"CREATE PROCEDURE p() COMMENT 'a\\b' DO 0"
 FULL_HISTORY = ["ALTER TABLE t ADD SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LIMIT 9 AUTO", "DELETE FROM t"]
 COUNTED_DOWN = ["CREATE SEQUENCE q INCREMENT -1 NOCACHE", "SELECT NEXTVAL(q) FROM seq_1_to_9"]
+JOINED_UPDATE = ["UPDATE t JOIN u USING (id) SET t.name = 'a', u.name = 'b'", "UPDATE t SET name = 'x'"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
@@ -317,6 +330,8 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "swap-stops-next-prepare": swap_stops_next_prepare,
     "dump-sequence-position": before_dump([*COUNTED_DOWN, "ALTER SEQUENCE q INCREMENT 1"], COUNTED_DOWN,
                                           "SELECT next_not_cached_value FROM q"),
+    "replay-join-gtid": after_backup(["ALTER TABLE t ENGINE=MyISAM", *JOINED_UPDATE], JOINED_UPDATE, "--gtid-strict-mode"),
+    "replay-failed-insert": replay_failed_insert,
 }
 
 

@@ -28,6 +28,8 @@ CHAIN_MAX = 4
 # A restore takes much longer than a command, so each backup gets some commands to hold. Few show other defects than many do.
 COMMANDS_BEFORE_BACKUP = (3, 10, 30, 100)
 STATEMENT_SHOWN = 60
+STATEMENTS_SHOWN_MAX = 3
+GTID_OUT_OF_ORDER = "1950"
 
 
 class Snapshot:
@@ -57,15 +59,27 @@ def checkpoint(cluster: Cluster, n: int) -> None:
 
 
 def explained(error: str, file: str) -> str:
-    """Returns the client's error, and with it the beginning of the statement if a binlog has that as one that failed in this way."""
+    """Returns the client's error, and with it the beginnings of those statements of a binlog that explain it.
+
+    That is the statement itself if it was logged as one that failed in this way. If a GTID is out of order, it is the transaction before,
+    since the replay of that one has used up the number.
+    """
     found = re.match(r"ERROR (\d+) .*?at line (\d+)", error)
     if not found:
         return error
     header = line = ""
+    earlier: list[str] = []
+    current: list[str] = []
     with open(file, encoding="utf-8", errors="replace", newline="\n") as lines:
         for line in itertools.islice(lines, int(found[2])):
             if re.match(r"#\d+ .* server id ", line):
                 header = line
+                if "\tGTID " in line:
+                    earlier, current = current, []
+            elif statement := re.match(r"(?:#Q> )?((?:CREATE|DELETE|INSERT|LOAD|REPLACE|UPDATE) .*)", line):
+                current.append(statement[1][:STATEMENT_SHOWN])
+    if found[1] == GTID_OUT_OF_ORDER:
+        return f"{error}; detail: the transaction before it has: {'; '.join(earlier[:STATEMENTS_SHOWN_MAX]) or 'no known statement'}"
     if not re.search(rf"\berror_code={found[1]}\b", header):
         return error
     return f"{error}; detail: the statement was logged with this error: {line.strip()[:STATEMENT_SHOWN]}"
