@@ -60,7 +60,9 @@ class Disk:
             fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
             os.close(descriptor)
         self._as_root("umount", "disk")
-        self._as_root("mount", "-o", "loop", "disk.image", "disk")
+        # A mount namespace that another program has made meanwhile keeps the ended file system, and the same image would get it again.
+        run("cp", "--sparse=always", "disk.image", "after.image")
+        self._as_root("mount", "-o", "loop", "after.image", "disk")
 
     @staticmethod
     def _as_root(*words: str) -> None:
