@@ -315,6 +315,44 @@ TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump)
   EXPECT_TRUE(names_of(R"("-1")", "mariadb-backup, full", "alter-sequence").empty());
 }
 
+TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndABusyBackup) {
+  const auto names_of = [](const std::string& engine, const std::string& command,
+                           const std::string& during_backup = "commands") {
+    Finding finding =
+        FindingIn("mariadb", {"namespaces.restore-differs",
+                              {{"backup", "mariadb-backup, full"}},
+                              {},
+                              {{"column", R"("s1.t1 a")", "int", std::nullopt},
+                               {"options", R"("s1.t1")", "ENGINE=" + engine + " DEFAULT", std::nullopt}}});
+    Send(finding, {command});
+    Choose(finding, "during_backup", during_backup);
+    return ResembledNames(finding);
+  };
+  EXPECT_THAT(names_of("Aria", "replace-table"), ::testing::ElementsAre("recreated-table-is-missing"));
+  EXPECT_THAT(names_of("MyISAM", "drop-table"), ::testing::ElementsAre("recreated-table-is-missing"));
+  EXPECT_TRUE(names_of("InnoDB", "replace-table").empty());
+  EXPECT_TRUE(names_of("Aria", "insert").empty());
+  EXPECT_TRUE(names_of("Aria", "replace-table", "idle").empty());
+}
+
+TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {
+  const auto names_of = [](const std::string& other_kind, const std::string& sync,
+                           const std::string& command = "comment-database") {
+    Finding finding =
+        FindingIn("mariadb", {"namespaces.changed",
+                              {},
+                              {},
+                              {{"database", R"("s1")", "comment=c", "comment="}, {other_kind, "x", "a", "b"}}});
+    Send(finding, {command});
+    Choose(finding, "sync", sync);
+    return ResembledNames(finding);
+  };
+  EXPECT_TRUE(names_of("database", "on", "insert").empty());
+  EXPECT_THAT(names_of("database", "on"), ::testing::ElementsAre("database-options-not-synced"));
+  EXPECT_TRUE(names_of("table", "on").empty());
+  EXPECT_TRUE(names_of("database", "off").empty());
+}
+
 TEST(FindingTextTest, AMissingTableIsTakenForTheLossOfADroppedDatabaseOnlyInOneThatPlansDrop) {
   const auto names_of = [](const std::string& table, const std::string& backup,
                            const std::string& command = "drop-database",

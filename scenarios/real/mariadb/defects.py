@@ -86,6 +86,13 @@ def engine_change_loses_table(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
+def recreated_table_is_missing(control: bool) -> Outcome:
+    """A MyISAM table is dropped and created again during a backup. In the control the tables are of InnoDB."""
+    server = with_tables(*["--default-storage-engine=MyISAM"] * (not control))
+    server.back_up("full", during=["DROP TABLE t", "CREATE TABLE t AS SELECT * FROM u"], stage="FLUSH")
+    return compare(server, lambda: restore("full"))
+
+
 def recreated_database_is_empty(control: bool) -> Outcome:
     """A database is dropped and created again during a backup, and gets a table. In the control another database is dropped."""
     server = with_tables()
@@ -250,6 +257,20 @@ def partitions_not_synced(control: bool) -> Outcome:
     return expected, server.answer("SELECT COUNT(*) FROM t")
 
 
+def database_options_not_synced(control: bool) -> Outcome:
+    """The power goes right after a database was made and got a table. In the control the file system is synced first."""
+    disk, server = Disk(), Server("disk/data")
+    run("sync", "--file-system", "disk")
+    server.sql("CREATE DATABASE e CHARACTER SET ascii COMMENT 'kept'", "CREATE TABLE e.t (id int)", "INSERT INTO e.t VALUES (1)")
+    expected = server.sql("SHOW CREATE DATABASE e")
+    if control:
+        run("sync", "--file-system", "disk")
+    server.kill()
+    disk.lose_power()
+    server.start()
+    return expected, server.answer("SHOW CREATE DATABASE e")
+
+
 def recovered_alter_stops_replica(control: bool) -> Outcome:
     """The source dies before an ALTER TABLE is in its binlog, and a parallel replica follows. In the control it dies afterwards."""
     with socket.create_server(("127.0.0.1", 0)) as free:
@@ -332,6 +353,8 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
                                           "SELECT next_not_cached_value FROM q"),
     "replay-join-gtid": after_backup(["ALTER TABLE t ENGINE=MyISAM", *JOINED_UPDATE], JOINED_UPDATE, "--gtid-strict-mode"),
     "replay-failed-insert": replay_failed_insert,
+    "recreated-table-is-missing": recreated_table_is_missing,
+    "database-options-not-synced": database_options_not_synced,
 }
 
 
