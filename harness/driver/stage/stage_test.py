@@ -117,6 +117,11 @@ class Remedies(InFolder):
                              ("if pg_dump a; then\necho saved\nbreak\nfi", "Note the success"),
                              ("if pg_dump a; then\necho saved\nelse\nbreak\nfi", "Let the branch"),
                              ("pg_dump a; if [ $? -ne 0 ]; then break; fi", "Let the branch"),
+                             ("for b in 1 2; do pg_dump a && break; sleep 1; done", "Note the success"),
+                             ("echo try; if pg_dump a; then break; fi", "Note the success"),
+                             ("{ pg_dump a; } >f && break", "Note the success"), ("(cd b; pg_dump a) && break", "Note the success"),
+                             ("if pg_dump a; then\nfor b in 1 2; do\ncp a b && break\ndone\nfi", "Let the branch"),
+                             ("for b in 1 2; do\npg_dump a | gzip >f && break\ndone\n[ -s f ] || exit 1", "if no try"),
                              ("until pg_dump a; do\n((++n < 3)) || break\ndone", "Use `exit 1` if no try"),
                              ("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
             remedy = self.remedy_of("backup.hides-failure", "", "for a in 1 2; do", line, "done", kind="KILL", fault="pg_dump was killed")

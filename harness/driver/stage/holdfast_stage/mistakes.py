@@ -104,15 +104,23 @@ def _retry_of(call: Call, program: str) -> tuple[str, bool] | None:
     loop, *after = re.split(r"(?m)(?:^|;)\s*done\b.*\n?", rest, maxsplit=1)
     # Quoted text has no operators, unless it is a part of the program's name or of a command.
     bare = re.sub(r""""[^"\n]*"|'[^'\n]*'""", lambda text: text[0] if re.search(program, text[0]) else "", loop)
-    condition = rf"[^!;\n]*?(?:{program})(?:(?!\|\|)[^;\n])*?"
-    if re.match(rf"\s*until {condition}(;|\n)", bare):
+    found = re.search(program, bare.partition("\n")[0])
+    if not found or re.search(r"(^|\s)!\s[^;]*$", bare[:found.start()]):
+        return None
+    head, tail = bare[:found.start()], bare[found.end():]
+    arguments = r"(?:(?!\|\|)[^;\n]|; *\})*?"
+    branch = r"(?:(?!\b(?:else|elif|fi|do)\b)[\s\S])*"
+    if re.search(r"\buntil [^;]*$", head):
         advice = "use `exit 1` if no try has succeeded"
-    elif re.match(rf"{condition}&& *(\{{[^}}]*)?\bbreak\b|\s*if {condition}[;\n]\s*then((?!\b(el(se|if)|fi)\b)[\s\S])*\bbreak\b", bare):
+    elif re.match(rf"{arguments}(&& *(\{{[^}}]*)?|[;\n]\s*then{branch})\bbreak\b", tail):
         advice = "note the success before `break`, and use `exit 1` if no try has succeeded"
     else:
         return None
+    # A test after the loop is about its tries only if it reads what the loop has noted.
     test = re.match(r"\s*(if\b[\s\S]*?\bfi\b|(\[|\(\(|test\b).*)", "".join(after))
-    return advice, bool(re.search(r"\bexit +[^0]", source.with_functions(f"{loop}\n{test[0] if test else ''}", call.file)))
+    if test and any(re.search(rf"\b{name}\b", test[0]) for name in re.findall(r"\b(\w+)=", tail)):
+        loop += "\n" + test[0]
+    return advice, bool(re.search(r"\bexit +[^0]", source.with_functions(loop, call.file)))
 
 
 def _how_to_report(call: Call) -> str:
