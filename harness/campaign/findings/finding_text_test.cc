@@ -317,10 +317,10 @@ TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump)
 
 TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndABusyBackup) {
   const auto names_of = [](const std::string& engine, const std::string& command,
-                           const std::string& during_backup = "commands") {
+                           const std::string& during_backup = "commands", int differences = 7) {
     Finding finding =
         FindingIn("mariadb", {"namespaces.restore-differs",
-                              {{"backup", "mariadb-backup, full"}},
+                              {{"backup", "mariadb-backup, full"}, {"difference_count", differences}},
                               {},
                               {{"column", R"("s1.t1 a")", "int", std::nullopt},
                                {"options", R"("s1.t1")", "ENGINE=" + engine + " DEFAULT", std::nullopt}}});
@@ -333,6 +333,21 @@ TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndAB
   EXPECT_TRUE(names_of("InnoDB", "replace-table").empty());
   EXPECT_TRUE(names_of("Aria", "insert").empty());
   EXPECT_TRUE(names_of("Aria", "replace-table", "idle").empty());
+  EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 8).empty()) << "more than one table's things";
+}
+
+TEST(FindingTextTest, NodesThatDifferAreTakenForADoubledBackslashOnlyIfThatIsAll) {
+  const auto names_of = [](size_t expected, size_t seen, int differences) {
+    const auto routine = [](size_t backslashes) { return "COMMENT 'a" + std::string(backslashes, '\\') + "b'"; };
+    return ResembledNames(FindingIn("mariadb", {"namespaces.nodes-differ",
+                                                {{"difference_count", differences}},
+                                                {},
+                                                {{"routine", "p", routine(expected), routine(seen)}}}));
+  };
+  EXPECT_THAT(names_of(8, 16, 1), ::testing::ElementsAre("replay-doubles-backslash"));
+  EXPECT_THAT(names_of(16, 8, 1), ::testing::ElementsAre("replay-doubles-backslash"));
+  EXPECT_TRUE(names_of(8, 16, 2).empty());
+  EXPECT_TRUE(names_of(8, 0, 1).empty());
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {
