@@ -270,7 +270,7 @@ class RemediesOfShells(InFolder):
 
     def test_the_last_try_fails(self) -> None:
         self.write("set -e", "for try in 1; do", f'  {SQLITE} ".backup {DATED}.db" && break', "done", "true")
-        self.find(4, HIDDEN_DUMP, "Note the success before `break`")
+        self.find(4, HIDDEN_DUMP, "has failed and is not tried again")
         self.mend(("&& break", "&& saved=yes && break"), ("true", '[ "$saved" = yes ] || exit 1'))
 
     def test_a_dump_lacks_the_version(self) -> None:

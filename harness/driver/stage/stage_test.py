@@ -107,30 +107,32 @@ class Remedies(InFolder):
             remedy = self.remedy_of("backup.hides-failure", "", "pg_dump a >a", "gzip <a | cat >a.gz", kind="KILL", fault=fault)
             self.assertIn("pipefail", remedy, fault)
 
-    def test_only_a_retry_and_only_a_file_of_a_process_get_their_remedies(self) -> None:
-        for line, advice in (("pg_dump a && break", "Note the success"), ("if pg_dump a; then break; fi", "Note the success"),
-                             ("pg_dump a | gzip && break", "pipefail"), ("if ! pg_dump a; then break; fi", "Let the branch"),
-                             ("pg_dump a && break || sleep 5", "Note the success"), ("pg_dump a | gzip && break", "if no try"),
-                             ('if pg_dump a; then break; else echo "failed!"; fi', "Note the success"),
-                             ('PGPASSWORD="secret!" pg_dump a && break', "Note the success"),
-                             ("pg_dump a && { echo saved; break; }", "Note the success"), ("pg_dump a; [ $? != 0 ] && break", "Let the"),
-                             ("if pg_dump a; then\necho saved\nbreak\nfi", "Note the success"),
-                             ("if pg_dump a; then\necho saved\nelse\nbreak\nfi", "Let the branch"),
-                             ("pg_dump a; if [ $? -ne 0 ]; then break; fi", "Let the branch"),
-                             ("for b in 1 2; do pg_dump a && break; sleep 1; done", "Note the success"),
-                             ("echo try; if pg_dump a; then break; fi", "Note the success"),
-                             ("{ pg_dump a; } >f && break", "Note the success"), ("(cd b; pg_dump a) && break", "Note the success"),
-                             ("if pg_dump a; then\nfor b in 1 2; do\ncp a b && break\ndone\nfi", "Let the branch"),
-                             ("for b in 1 2; do\npg_dump a | gzip >f && break\ndone\n[ -s f ] || exit 1", "if no try"),
-                             ("until pg_dump a; do\n((++n < 3)) || break\ndone", "Use `exit 1` if no try"),
-                             ("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
-            remedy = self.remedy_of("backup.hides-failure", "", "for a in 1 2; do", line, "done", kind="KILL", fault="pg_dump was killed")
-            self.assertIn(advice, remedy, line)
+    def remedy_of_killed_dump(self, *lines: str) -> str:
+        return self.remedy_of("backup.hides-failure", "", *lines, kind="KILL", fault="pg_dump was killed")
+
+    def test_a_retry_is_not_told_to_exit_at_its_first_failure(self) -> None:
+        bodies = ("pg_dump a && break", "if pg_dump a; then\necho nothing more to do\nbreak\nfi", "pg_dump a | gzip && break",
+                  "pg_dump a && exit 0", "pg_dump a && return", "pg_dump a\nif [ $? -eq 0 ]; then break; fi",
+                  "pg_dump a || { sleep 5; continue; }\nbreak", "if ! pg_dump a; then sleep 5; else break; fi",
+                  "[ ! -f lock ] && pg_dump a && { echo ${a}; break; }", "for b in 1 2; do\npg_dump $b || ok=\ndone\n[ $ok ] && break")
+        for loop in (*(f"for a in 1 2; do\n{body}\ndone" for body in bodies), "for a in 1 2; do pg_dump a && break; sleep 1; done",
+                     "until pg_dump a; do\nsleep 1\ndone", "while ! pg_dump a; do sleep 1; done",
+                     "while [ ! $ok ]; do\npg_dump a && ok=1\ndone"):
+            self.assertIn("is not tried again", self.remedy_of_killed_dump(loop, "echo saved"), loop)
+
+    def test_other_loops_are_told_to_exit_at_once(self) -> None:
+        for script in ("for a in 1 2; do\n[ $a = 1 ] && continue\npg_dump $a\ndone\nexit 0", "while read -r a; do\npg_dump $a\ndone",
+                       "for a in 1 2; do\npg_dump $a\ncp a b || exit 1\ndone", "until [ -d a ]; do sleep 1; done\npg_dump a",
+                       'echo "Wait until pg_dump ends" && pg_dump a', "pg_dump a\nfor b in 1 2; do cp a b && break; done"):
+            self.assertIn("End the line with `|| exit 1`", self.remedy_of_killed_dump(script, "echo saved"), script)
+
+    def test_only_a_file_of_a_process_is_to_become_a_pipe(self) -> None:
+        for line, advice in (("gzip < <(pg_dump a)", "Use a pipe"), ("readarray -t all < <(pg_dump a)", "Assign it by itself")):
+            self.assertIn(advice, self.remedy_of_killed_dump(line, "echo saved"), line)
 
     def test_a_retry_that_exits_gets_the_remedy_for_what_hides_its_exit(self) -> None:
         for loop in ("pg_dump a && break || { [ $a -lt 2 ] || exit 1; }\ndone", "pg_dump a && ok=1 && break\ndone\n[ $ok = 1 ] || exit 1"):
-            remedy = self.remedy_of("backup.hides-failure", "", "trap 'rm lock; exit 0' EXIT", "for a in 1 2; do", loop,
-                                    kind="KILL", fault="pg_dump was killed")
+            remedy = self.remedy_of_killed_dump("trap 'rm lock; exit 0' EXIT", "for a in 1 2; do", loop)
             self.assertIn("The trap for EXIT", remedy, loop)
 
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:

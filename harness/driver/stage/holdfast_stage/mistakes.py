@@ -98,31 +98,6 @@ def _test_exits(call: Call) -> bool:
     return bool(re.search(r"\bexit +[^0]", source.with_functions(branch, call.file)))
 
 
-def _retry_of(call: Call, program: str) -> tuple[str, bool] | None:
-    """If a loop repeats the call until it succeeds, returns how to end the script after the last try, and whether that is done."""
-    rest = "\n".join(text for number, text in source.lines_of(call.file).items() if number >= call.line)
-    loop, *after = re.split(r"(?m)(?:^|;)\s*done\b.*\n?", rest, maxsplit=1)
-    # Quoted text has no operators, unless it is a part of the program's name or of a command.
-    bare = re.sub(r""""[^"\n]*"|'[^'\n]*'""", lambda text: text[0] if re.search(program, text[0]) else "", loop)
-    found = re.search(program, bare.partition("\n")[0])
-    if not found or re.search(r"(^|\s)!\s[^;]*$", bare[:found.start()]):
-        return None
-    head, tail = bare[:found.start()], bare[found.end():]
-    arguments = r"(?:(?!\|\|)[^;\n]|; *\})*?"
-    branch = r"(?:(?!\b(?:else|elif|fi|do)\b)[\s\S])*"
-    if re.search(r"\buntil [^;]*$", head):
-        advice = "use `exit 1` if no try has succeeded"
-    elif re.match(rf"{arguments}(&& *(\{{[^}}]*)?|[;\n]\s*then{branch})\bbreak\b", tail):
-        advice = "note the success before `break`, and use `exit 1` if no try has succeeded"
-    else:
-        return None
-    # A test after the loop is about its tries only if it reads what the loop has noted.
-    test = re.match(r"\s*(if\b[\s\S]*?\bfi\b|(\[|\(\(|test\b).*)", "".join(after))
-    if test and any(re.search(rf"\b{name}\b", test[0]) for name in re.findall(r"\b(\w+)=", tail)):
-        loop += "\n" + test[0]
-    return advice, bool(re.search(r"\bexit +[^0]", source.with_functions(loop, call.file)))
-
-
 def _how_to_report(call: Call) -> str:
     """REQUIRES: the call's program has exited with an error."""
     code, lines = source.code_of([call.file]), source.lines_of(call.file)
@@ -140,8 +115,9 @@ def _how_to_report(call: Call) -> str:
     has_pipefail = switches[-1] == "-" if switches else "pipefail" in code
     ends_script = _test_exits(call) if is_tested else (source.has_errexit(call.file, call.line) and "&&" not in line) or not following
     then = "let the branch for the failure end with `exit 1`" if is_tested else "end the line with `|| exit 1`"
-    if retry := _retry_of(call, program):
-        then, ends_script = retry
+    if may_retry := source.may_be_tried_again(call.file, call.line, program):
+        # `|| exit 1` would end the tries, and the text does not tell reliably what happens after the last one.
+        then, ends_script = "make sure that `exit 1` follows when the command has failed and is not tried again", False
     if call.subshells > len(re.findall(r"[(`]", re.split(program, line)[0])):
         then = f"{'mind that the failure' if ends_script else then + '. That'} ends only a subshell, so test its status too"
         then += ", with `set -o pipefail`" * bool(not has_pipefail and re.search(r"\|&? *(tee|logger)\b", code))
@@ -161,9 +137,9 @@ def _how_to_report(call: Call) -> str:
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
     trap = source.with_functions("\n".join(re.findall(r"\btrap .* (?:EXIT|0)\b", code)), call.file)
-    if ends_script and re.search(r"\bexit 0", trap):
-        return "The trap for EXIT replaces the status. Leave out its `exit 0`."
-    return f"The script goes on {'when the last try has failed' if retry else 'after the failure'}. {then[0].upper()}{then[1:]}."
+    if (ends_script or may_retry) and re.search(r"\bexit 0", trap):
+        return "The trap for EXIT replaces the status. Leave out its `exit 0`" + ending
+    return f"The script goes on after the failure. {then[0].upper()}{then[1:]}."
 
 
 def _names_restored_copy(stage: Stage, call: Call) -> bool:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 import re
 import shlex
@@ -18,6 +19,7 @@ ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
 LOSES_STATUS = re.compile(
     r"\s*((for|local|export|declare|readonly|echo|done|mapfile|readarray)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
+LOOP_WORD = re.compile(r"(?m)(?:^|[;&|({]|\b(?:then|do|else) )[ \t]*(for|while|until|done)(?![^\s;&|()<>])")
 ASSIGNMENT = re.compile(
     r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
@@ -122,6 +124,24 @@ def with_functions(text: str, path: str) -> str:
     """Returns the text, and the bodies of the file's functions that it names."""
     functions = re.findall(r"(?ms)^(?:function +)?(\w+) *(?:\(\))?\s*\{(.*?)(?:^|; *)\}", code_of([path]))
     return "\n".join([text, *(body for name, body in functions if re.search(rf"\b{name}\b", text))])
+
+
+def may_be_tried_again(path: str, line: int, program: str) -> bool:
+    """Returns whether the program of this line stands in a loop whose end may depend on its status. `program` is a pattern."""
+    lines = lines_of(path)
+    own = lines.get(line, "")
+    place = found.start() if (found := re.search(program, own)) else len(own.partition(";")[0])
+    before = "\n".join([*(text for number, text in lines.items() if number < line), own[:place]])
+    after = "\n".join([own[place:], *(text for number, text in lines.items() if number > line)])
+    heads: list[str] = []
+    for word in LOOP_WORD.finditer(before):
+        heads = heads[:-1] if word[1] == "done" else [*heads, before[word.start(1):]]
+    if not heads:
+        return False
+    depths = itertools.accumulate(-1 if word[1] == "done" else 1 for word in LOOP_WORD.finditer(after))
+    end = next((word.start() for word, depth in zip(LOOP_WORD.finditer(after), depths, strict=True) if depth == -len(heads)), None)
+    has_condition = any(re.match(r"until|while +(!|\[|\(\(|test)", head) for head in heads)
+    return has_condition or bool(re.search(r"\b(break|continue)\b|\b(return|exit)\b(?! +[^0;}])", after[:end]))
 
 
 def is_sourced(name: str, code: str) -> bool:
