@@ -317,12 +317,14 @@ TEST(FindingTextTest, AMovedSequenceIsTakenForAKnownOneOnlyAtItsStartAfterADump)
 
 TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndABusyBackup) {
   const auto names_of = [](const std::string& engine, const std::string& command,
-                           const std::string& during_backup = "commands", int differences = 7) {
+                           const std::string& during_backup = "commands", int differences = 6,
+                           const std::string& second_kind = "column") {
     Finding finding =
         FindingIn("mariadb", {"namespaces.restore-differs",
                               {{"backup", "mariadb-backup, full"}, {"difference_count", differences}},
                               {},
                               {{"column", R"("s1.t1 a")", "int", std::nullopt},
+                               {second_kind, R"("s1.t1 id")", "int", std::nullopt},
                                {"options", R"("s1.t1")", "ENGINE=" + engine + " DEFAULT", std::nullopt}}});
     Send(finding, {command});
     Choose(finding, "during_backup", during_backup);
@@ -333,14 +335,17 @@ TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndAB
   EXPECT_TRUE(names_of("InnoDB", "replace-table").empty());
   EXPECT_TRUE(names_of("Aria", "insert").empty());
   EXPECT_TRUE(names_of("Aria", "replace-table", "idle").empty());
-  EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 8).empty()) << "more than one table's things";
+  // A table has six things, and one more with a primary key.
+  EXPECT_FALSE(names_of("Aria", "replace-table", "commands", 7, "index").empty());
+  EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 7).empty());
+  EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 8, "index").empty());
 }
 
 TEST(FindingTextTest, NodesThatDifferAreTakenForADoubledBackslashOnlyIfThatIsAll) {
-  const auto names_of = [](size_t expected, size_t seen, int differences) {
+  const auto names_of = [](size_t expected, size_t seen, int differences, const std::string& fact = "other") {
     const auto routine = [](size_t backslashes) { return "COMMENT 'a" + std::string(backslashes, '\\') + "b'"; };
     return ResembledNames(FindingIn("mariadb", {"namespaces.nodes-differ",
-                                                {{"difference_count", differences}},
+                                                {{"difference_count", differences}, {fact, 3}},
                                                 {},
                                                 {{"routine", "p", routine(expected), routine(seen)}}}));
   };
@@ -348,6 +353,7 @@ TEST(FindingTextTest, NodesThatDifferAreTakenForADoubledBackslashOnlyIfThatIsAll
   EXPECT_THAT(names_of(16, 8, 1), ::testing::ElementsAre("replay-doubles-backslash"));
   EXPECT_TRUE(names_of(8, 16, 2).empty());
   EXPECT_TRUE(names_of(8, 0, 1).empty());
+  EXPECT_TRUE(names_of(8, 16, 1, "further_node").empty());
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {

@@ -760,6 +760,7 @@ constexpr FactKind kFactKinds[] = {
     {"number", kNumber, "The number of that thing."},
     {"name", kText, "The name of that thing."},
     {"other", kNumber, "The second node, restore or position, where two are compared."},
+    {"further_node", kNumber, "A node that differs too, and in another way than the one that is described."},
     {"state", kText, "The state of that thing, such as CREATING.", /*identifies=*/true},
     {"change", kText, "How the first thing differs: missing, extra or changed.", /*identifies=*/true},
     {"key", kText, "The key of a row concerned, in quotes."},

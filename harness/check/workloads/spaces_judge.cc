@@ -122,13 +122,21 @@ std::optional<Violation> SpacesJudge::OnContradiction(uint32_t space, const std:
 }
 
 std::optional<Violation> SpacesJudge::CompareNodes(const std::vector<OfNode>& nodes) {
+  std::optional<Violation> violation;
+  const OfNode* described = nullptr;
   for (const OfNode& node : nodes) {
     const OfNode& first = *std::ranges::find(nodes, node.shard, &OfNode::shard);
-    const Facts both = {{"node", node.node}, {"other", first.node}};
-    if (auto violation = CompareContents("namespaces.nodes-differ", both, first.content, node.content))
-      return violation;
+    if (node.content == first.content) continue;
+    if (!violation) {
+      violation = CompareContents("namespaces.nodes-differ", {{"node", node.node}, {"other", first.node}},
+                                  first.content, node.content);
+      described = &node;
+    } else if (node.content != described->content) {
+      violation->facts.emplace_back("further_node", node.node);
+      violation->evidence.push_back(absl::StrCat("node ", node.node, " differs too, and in another way"));
+    }
   }
-  return std::nullopt;
+  return violation;
 }
 
 void SpacesJudge::AddCommands(uint32_t space, Violation* violation) const {

@@ -51,6 +51,7 @@ class SpacesJudge final : public Judge {
     Rows content;
     bool operator==(const OfNode&) const = default;
   };
+  // Describes the first node that differs from the first of its shard, and names those that differ in another way.
   static std::optional<Violation> CompareNodes(const std::vector<OfNode>& nodes);
   // REQUIRES: no content changed while the nodes were read.
   std::optional<Violation> OnNodes(const std::vector<OfNode>& nodes) { return Checked(CompareNodes(nodes)); }

@@ -115,5 +115,17 @@ TEST(SpacesJudgeTest, OnlyNodesOfOneShardHoldTheSame) {
             "node 3 does not hold the same as node 2: \"k\" has appeared");
 }
 
+TEST(SpacesJudgeTest, ANodeThatDiffersInAnotherWayIsNamed) {
+  const auto further_nodes = [](const Rows& third) {
+    const auto violation = SpacesJudge::CompareNodes({{1, "a", {}}, {2, "a", {{"k", "v"}}}, {3, "a", third}});
+    std::string nodes;
+    for (const Fact& fact : violation.value().facts) nodes += fact.name == "further_node" ? fact.Text() : "";
+    return nodes;
+  };
+  EXPECT_EQ(further_nodes({}), "");
+  EXPECT_EQ(further_nodes({{"k", "v"}}), "");
+  EXPECT_EQ(further_nodes({{"k", "w"}}), "3");
+}
+
 }  // namespace
 }  // namespace holdfast::check
