@@ -117,13 +117,15 @@ class Remedies(InFolder):
                   "[ ! -f lock ] && pg_dump a && { echo ${a}; break; }", "for b in 1 2; do\npg_dump $b || ok=\ndone\n[ $ok ] && break")
         for loop in (*(f"for a in 1 2; do\n{body}\ndone" for body in bodies), "for a in 1 2; do pg_dump a && break; sleep 1; done",
                      "until pg_dump a; do\nsleep 1\ndone", "while ! pg_dump a; do sleep 1; done",
-                     "while [ ! $ok ]; do\npg_dump a && ok=1\ndone"):
+                     "while [ ! $ok ]; do\npg_dump a && ok=1\ndone", "case $1 in\n*) until pg_dump a; do sleep 1; done ;;\nesac",
+                     'for a in 1 2; do\necho "cleanup (done)"\npg_dump a && exit || sleep 1\ndone'):
             self.assertIn("is not tried again", self.remedy_of_killed_dump(loop, "echo saved"), loop)
 
     def test_other_loops_are_told_to_exit_at_once(self) -> None:
         for script in ("for a in 1 2; do\n[ $a = 1 ] && continue\npg_dump $a\ndone\nexit 0", "while read -r a; do\npg_dump $a\ndone",
                        "for a in 1 2; do\npg_dump $a\ncp a b || exit 1\ndone", "until [ -d a ]; do sleep 1; done\npg_dump a",
-                       'echo "Wait until pg_dump ends" && pg_dump a', "pg_dump a\nfor b in 1 2; do cp a b && break; done"):
+                       'echo "Wait until pg_dump ends" && pg_dump a', "pg_dump a\nfor b in 1 2; do cp a b && break; done",
+                       "for a in 1 2; do\npg_dump --exit-on-error $a\ndone", 'echo "Starting (for a)"\npg_dump a\nexit 0'):
             self.assertIn("End the line with `|| exit 1`", self.remedy_of_killed_dump(script, "echo saved"), script)
 
     def test_only_a_file_of_a_process_is_to_become_a_pipe(self) -> None:
@@ -134,6 +136,10 @@ class Remedies(InFolder):
         for loop in ("pg_dump a && break || { [ $a -lt 2 ] || exit 1; }\ndone", "pg_dump a && ok=1 && break\ndone\n[ $ok = 1 ] || exit 1"):
             remedy = self.remedy_of_killed_dump("trap 'rm lock; exit 0' EXIT", "for a in 1 2; do", loop)
             self.assertIn("The trap for EXIT", remedy, loop)
+
+    def test_a_retry_does_not_blame_a_trap_that_keeps_the_status(self) -> None:
+        for trap in ("trap 'echo stopping; exit 0' INT TERM", "trap '[ $? = 0 ] && exit 0; exit 1' EXIT"):
+            self.assertIn("The script goes on", self.remedy_of_killed_dump(trap, "for a in 1 2; do", "pg_dump a && break", "done"), trap)
 
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
         for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):

@@ -19,7 +19,7 @@ ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
 LOSES_STATUS = re.compile(
     r"\s*((for|local|export|declare|readonly|echo|done|mapfile|readarray)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
-LOOP_WORD = re.compile(r"(?m)(?:^|[;&|({]|\b(?:then|do|else) )[ \t]*(for|while|until|done)(?![^\s;&|()<>])")
+LOOP_WORD = re.compile(r"(?m)(?:^|[;&|(){]|\b(?:then|do|else|time) )[ \t]*(for|while|until|(?<!\()done)(?![^\s;&|()<>])(?! *=)")
 ASSIGNMENT = re.compile(
     r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
@@ -140,8 +140,10 @@ def may_be_tried_again(path: str, line: int, program: str) -> bool:
         return False
     depths = itertools.accumulate(-1 if word[1] == "done" else 1 for word in LOOP_WORD.finditer(after))
     end = next((word.start() for word, depth in zip(LOOP_WORD.finditer(after), depths, strict=True) if depth == -len(heads)), None)
+    if end is None:
+        return False  # The word was a part of a message, or of another language.
     has_condition = any(re.match(r"until|while +(!|\[|\(\(|test)", head) for head in heads)
-    return has_condition or bool(re.search(r"\b(break|continue)\b|\b(return|exit)\b(?! +[^0;}])", after[:end]))
+    return has_condition or bool(re.search(r"(?<![\w-])(break|continue|(return|exit)(?! +[^0;}|]))(?![\w-])", after[:end]))
 
 
 def is_sourced(name: str, code: str) -> bool:
