@@ -112,6 +112,12 @@ std::vector<std::string> ResembledNames(const Finding& finding) {
   return names;
 }
 
+bool GainsName(Finding finding, const run::Result& result) {
+  if (!ResembledNames(finding).empty()) return false;
+  finding.result = result;
+  return !ResembledNames(finding).empty();
+}
+
 std::vector<std::string> UnguardedDefects(const Finding& finding) {
   if (!HasDrills(finding)) return {};
   const auto is_unguarded = [](const nlohmann::json& defect) { return defect.value("no_script_can_guard", false); };

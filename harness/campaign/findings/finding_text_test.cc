@@ -324,7 +324,7 @@ TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndAB
                               {{"backup", "mariadb-backup, full"}, {"difference_count", differences}},
                               {},
                               {{"column", R"("s1.t1 a")", "int", std::nullopt},
-                               {second_kind, R"("s1.t1 id")", "int", std::nullopt},
+                               {second_kind, R"("s1.t1 PRIMARY KEY")", "int", std::nullopt},
                                {"options", R"("s1.t1")", "ENGINE=" + engine + " DEFAULT", std::nullopt}}});
     Send(finding, {command});
     Choose(finding, "during_backup", during_backup);
@@ -335,7 +335,7 @@ TEST(FindingTextTest, AMissingTableIsTakenForARecreatedOneOnlyWithItsEngineAndAB
   EXPECT_TRUE(names_of("InnoDB", "replace-table").empty());
   EXPECT_TRUE(names_of("Aria", "insert").empty());
   EXPECT_TRUE(names_of("Aria", "replace-table", "idle").empty());
-  // A table has six things, and one more with a primary key.
+  // A new table has six things, and one more with a primary key.
   EXPECT_FALSE(names_of("Aria", "replace-table", "commands", 7, "index").empty());
   EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 7).empty());
   EXPECT_TRUE(names_of("Aria", "replace-table", "commands", 8, "index").empty());
@@ -354,6 +354,17 @@ TEST(FindingTextTest, NodesThatDifferAreTakenForADoubledBackslashOnlyIfThatIsAll
   EXPECT_TRUE(names_of(8, 16, 2).empty());
   EXPECT_TRUE(names_of(8, 0, 1).empty());
   EXPECT_TRUE(names_of(8, 16, 1, "further_node").empty());
+}
+
+TEST(FindingTextTest, AResultThatHasLostAllButAKnownDefectGainsItsName) {
+  const auto with = [](int differences) {
+    const check::Difference routine = {"routine", "p", "COMMENT 'a" + std::string(8, '\\') + "b'",
+                                       "COMMENT 'a" + std::string(16, '\\') + "b'"};
+    return FindingIn("mariadb", {"namespaces.nodes-differ", {{"difference_count", differences}}, {}, {routine}});
+  };
+  EXPECT_TRUE(GainsName(with(2), with(1).result));
+  EXPECT_FALSE(GainsName(with(3), with(2).result));
+  EXPECT_FALSE(GainsName(with(1), with(1).result));
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "harness/campaign/build_info.h"
+#include "harness/campaign/findings/finding_text.h"
 #include "harness/campaign/findings/minimize_run.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/history/utf8.h"
@@ -159,6 +160,13 @@ Trial FittedToNewServer(Trial trial, const Options& options) {
 absl::StatusOr<Finding> InvestigateLive(PendingFinding failing, Options options) {
   *failing.mutable_trial() = FittedToNewServer(failing.trial(), options);
   Finding finding = AsFound(failing);
+  // A failure can be a known defect and something else. A smaller plan that lost the rest would pass as known. With a
+  // user's commands the list of faults tries each fault by itself, and a random plan often meets two known defects.
+  if (std::ranges::none_of(finding.plan.steps(), &plan::Step::has_drill)) {
+    options.same_failure = [found = finding, same = options.same_failure](const run::Result& a, const run::Result& b) {
+      return same(a, b) && !GainsName(found, a) && !GainsName(found, b);
+    };
+  }
   const bool is_of_commands = IsOfCommands(failing.result());
   if (is_of_commands) {
     const auto begin = std::chrono::steady_clock::now();
