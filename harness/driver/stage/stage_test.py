@@ -7,6 +7,7 @@ import tarfile
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from holdfast_stage import clients, restore_script, source
 from holdfast_stage.calls import Calls
@@ -118,8 +119,15 @@ class Remedies(InFolder):
         for loop in (*(f"for a in 1 2; do\n{body}\ndone" for body in bodies), "for a in 1 2; do pg_dump a && break; sleep 1; done",
                      "until pg_dump a; do\nsleep 1\ndone", "while ! pg_dump a; do sleep 1; done",
                      "while [ ! $ok ]; do\npg_dump a && ok=1\ndone", "case $1 in\n*) until pg_dump a; do sleep 1; done ;;\nesac",
-                     'for a in 1 2; do\necho "cleanup (done)"\npg_dump a && exit || sleep 1\ndone'):
+                     'for a in 1 2; do\necho "cleanup (done)"\npg_dump a && exit || sleep 1\ndone',
+                     'for a in 1 2; do\necho "$(date) done waiting"\npg_dump a && break\necho "failed (try $a) for a"\ndone',
+                     "for a in 1 2; do if pg_dump a; then break; fi done"):
             self.assertIn("is not tried again", self.remedy_of_killed_dump(loop, "echo saved"), loop)
+
+    def test_a_retry_is_known_inside_quotes(self) -> None:
+        for line in ("bash -c 'for a in 1 2; do pg_dump a && break; done'", 'a="$(for a in 1 2; do pg_dump a && break; done)"'):
+            with mock.patch.dict(source.COMMANDS, {line: line}):
+                self.assertTrue(source.may_be_tried_again(line, 1, "pg_dump"), line)
 
     def test_other_loops_are_told_to_exit_at_once(self) -> None:
         for script in ("for a in 1 2; do\n[ $a = 1 ] && continue\npg_dump $a\ndone\nexit 0", "while read -r a; do\npg_dump $a\ndone",
@@ -138,8 +146,14 @@ class Remedies(InFolder):
             self.assertIn("The trap for EXIT", remedy, loop)
 
     def test_a_retry_does_not_blame_a_trap_that_keeps_the_status(self) -> None:
-        for trap in ("trap 'echo stopping; exit 0' INT TERM", "trap '[ $? = 0 ] && exit 0; exit 1' EXIT"):
+        for trap in ("trap 'echo stopping; exit 0' INT TERM", "trap '[ $? = 0 ] && exit 0; exit 1' EXIT",
+                     "trap 'exit 0' INT TERM; trap 'rm lock' EXIT"):
             self.assertIn("The script goes on", self.remedy_of_killed_dump(trap, "for a in 1 2; do", "pg_dump a && break", "done"), trap)
+
+    def test_a_trap_that_loses_the_status_is_blamed(self) -> None:
+        loop = "for a in 1 2; do\npg_dump a && exit\ndone\nexit 1"
+        for trap in ("on_exit() {\nrm lock\nexit 0\n}\ntrap on_exit 0", """trap 'echo "status $?"; exit 0' EXIT"""):
+            self.assertIn("The trap for EXIT", self.remedy_of_killed_dump(trap, loop), trap)
 
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:
         for use, advice in (('echo "the exit code is $s"', "end the line"), ('if [ "$s" != 0 ]; then :; fi', "let the branch")):

@@ -19,7 +19,8 @@ ONLY_MENTIONS = re.compile(
     r"\s*(?:(?:if|elif|!)\s+)*(?:echo|printf|log\w*|command -v|which|type|hash|for|\[+|test)\s[^|&`]*(?:$|\|\||&>|&[12])")
 LOSES_STATUS = re.compile(
     r"\s*((for|local|export|declare|readonly|echo|done|mapfile|readarray)\b|((if|while|until) +)?\[)[^;\]]*([$<]\(|`)")
-LOOP_WORD = re.compile(r"(?m)(?:^|[;&|(){]|\b(?:then|do|else|time) )[ \t]*(for|while|until|(?<!\()done)(?![^\s;&|()<>])(?! *=)")
+LOOP_WORD = re.compile(r"(?m)(?:^|[;&|(){]|\b(?:then|do|else|time|fi) )[ \t]*(for|while|until|done)(?![^\s;&|()<>])(?! *=)")
+QUOTED_OR_COMMENT = re.compile(r"""\\.|'[^']*'|"(?:\\.|[^"\\])*"|(?<!\S)#.*""")
 ASSIGNMENT = re.compile(
     r"""^\s*(?:export |local |readonly |declare (?:-\w+ )?)?(\w+)=(?:"(.*)"|'(.*)'|(\$?\(.*\)|`.*`|\S*));?\s*$""", re.MULTILINE)
 
@@ -126,13 +127,23 @@ def with_functions(text: str, path: str) -> str:
     return "\n".join([text, *(body for name, body in functions if re.search(rf"\b{name}\b", text))])
 
 
+def _without_quoted(line: str, place: int = -1) -> str:
+    """Returns the line with underscores for quoted text and comments. Quotes around `place` hold commands, which stay."""
+    def blank(text: re.Match[str]) -> str:
+        if text.start() < place < text.end():
+            return f";{_without_quoted(text[0][1:-1], place - text.start() - 1)};"
+        return "_" * len(text[0])
+    return QUOTED_OR_COMMENT.sub(blank, line)
+
+
 def may_be_tried_again(path: str, line: int, program: str) -> bool:
     """Returns whether the program of this line stands in a loop whose end may depend on its status. `program` is a pattern."""
     lines = lines_of(path)
     own = lines.get(line, "")
     place = found.start() if (found := re.search(program, own)) else len(own.partition(";")[0])
-    before = "\n".join([*(text for number, text in lines.items() if number < line), own[:place]])
-    after = "\n".join([own[place:], *(text for number, text in lines.items() if number > line)])
+    own = _without_quoted(own, place)
+    before = "\n".join([*(_without_quoted(text) for number, text in lines.items() if number < line), own[:place]])
+    after = "\n".join([own[place:], *(_without_quoted(text) for number, text in lines.items() if number > line)])
     heads: list[str] = []
     for word in LOOP_WORD.finditer(before):
         heads = heads[:-1] if word[1] == "done" else [*heads, before[word.start(1):]]
@@ -140,8 +151,6 @@ def may_be_tried_again(path: str, line: int, program: str) -> bool:
         return False
     depths = itertools.accumulate(-1 if word[1] == "done" else 1 for word in LOOP_WORD.finditer(after))
     end = next((word.start() for word, depth in zip(LOOP_WORD.finditer(after), depths, strict=True) if depth == -len(heads)), None)
-    if end is None:
-        return False  # The word was a part of a message, or of another language.
     has_condition = any(re.match(r"until|while +(!|\[|\(\(|test)", head) for head in heads)
     return has_condition or bool(re.search(r"(?<![\w-])(break|continue|(return|exit)(?! +[^0;}|]))(?![\w-])", after[:end]))
 
