@@ -35,6 +35,27 @@ CANCELLING_WRITES = [
     [PUT.format("a"), PUT.format("z"), DELETE.format("z")],
 ]
 
+SAVE_AND_RESTORE = """steps { salt: 1 snapshot { create { snapshot: 1 tables: 0 } } }
+steps { gap_us: 500000 salt: 2 snapshot { restore { snapshot: 1 } } }
+"""
+# It passes for a shipped driver by the name of its file. The setting "error" chooses how each restore fails.
+REFUSING_DRIVER = """#!/usr/bin/python3
+from first_driver import FirstDriver, Refused
+from holdfast_sdk.settings import offered
+ERRORS = {errors!r}
+class Refusing(FirstDriver):
+    def describe(self, call, deadline):
+        description = super().describe(call, deadline)
+        description.tuning = offered({{"error": list(ERRORS), "dump_format": ["directory", "tar"]}})
+        return description
+    def node(self, call, deadline):
+        self.error = ERRORS[call.tuning.get("error", "usual")]
+        return super().node(call, deadline)
+    def restore(self, call, deadline):
+        raise Refused("the tool failed; detail: " + self.error)
+Refusing().main()
+"""
+
 
 class InFolder(unittest.TestCase):
     def setUp(self) -> None:
@@ -68,6 +89,30 @@ class Modules(InFolder):
         with tarfile.open(SOURCE / "scenarios/released/drivers/f28a2bb.tar.gz") as files:
             files.extractall(self.folder)
         self.assertRegex(self.holdfast("systems", "test", "./kv_driver.py"), "snapshot, restore +ok")
+
+
+class MinimisingGainsNoName(InFolder):
+    """Without the setting, the failure would be taken for a shipped defect that it does not resemble now."""
+
+    def minimal_plan(self, system: str, errors: dict[str, str], name: str, value: str) -> str:
+        for file in ("first_driver.py", "kv_server.py"):
+            shutil.copy(EXAMPLES / file, self.folder)
+        driver = self.folder / f"{system}_driver.py"
+        driver.write_text(REFUSING_DRIVER.format(errors=errors))
+        driver.chmod(0o755)
+        (self.folder / "plan").write_text(f'{PLAN_HEAD}settings {{ name: "{name}" value: "{value}" }}\n{SAVE_AND_RESTORE}')
+        return self.holdfast("minimize", "plan", f"--system={driver}")
+
+    def test_a_setting_that_rules_out_a_defect_stays(self) -> None:
+        error = 'COPY failed for table "t": it violates foreign key constraint "fk"'
+        self.assertIn("dump_format", self.minimal_plan("postgres", {"usual": error}, "dump_format", "tar"))
+
+    def test_one_defect_does_not_become_another(self) -> None:
+        errors = {"usual": "no such column: Inf", "other": "no such table: sqlite_sequence"}
+        self.assertIn('"other"', self.minimal_plan("sqlite", errors, "error", "other"))
+
+    def test_a_setting_that_changes_no_name_goes(self) -> None:
+        self.assertNotIn("dump_format", self.minimal_plan("postgres", {"usual": "something new"}, "dump_format", "tar"))
 
 
 class ChangesThatCancelOut(InFolder):

@@ -362,9 +362,11 @@ TEST(FindingTextTest, AResultThatHasLostAllButAKnownDefectGainsItsName) {
                                        "COMMENT 'a" + std::string(16, '\\') + "b'"};
     return FindingIn("mariadb", {"namespaces.nodes-differ", {{"difference_count", differences}}, {}, {routine}});
   };
-  EXPECT_TRUE(GainsName(with(2), with(1).result));
-  EXPECT_FALSE(GainsName(with(3), with(2).result));
-  EXPECT_FALSE(GainsName(with(1), with(1).result));
+  const plan::Plan plan = with(1).minimal.plan();
+  EXPECT_TRUE(GainsName(with(2), plan, with(1).result));
+  EXPECT_FALSE(GainsName(with(3), plan, with(2).result));
+  EXPECT_FALSE(GainsName(with(1), plan, with(1).result));
+  EXPECT_FALSE(GainsName(with(1), plan, with(2).result));
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {

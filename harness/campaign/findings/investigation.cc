@@ -38,8 +38,7 @@ void MakeSmaller(const run::Result& result, const Options& options, Finding* fin
 
 // Runs the minimal plan with everything recorded, until it fails as it did, at most so many times. Returns what it came
 // to at last.
-absl::StatusOr<run::Result> Record(const run::Result& wanted, int runs_max, const Options& options,
-                                   const Finding& finding) {
+absl::StatusOr<run::Result> Record(const Finding& found, int runs_max, const Options& options, const Finding& finding) {
   absl::StatusOr<TrialReport> report;
   for (int i = 0; i < runs_max; ++i) {
     report = RunIsolated(
@@ -48,18 +47,18 @@ absl::StatusOr<run::Result> Record(const run::Result& wanted, int runs_max, cons
         // In the simulator this takes a moment, and a finding without it is worth less.
         {.timeout_ms = options.pool.timeout_ms, .should_stop = runs_max > 1 ? options.should_stop : nullptr});
     if (!report.ok()) return report.status();
-    if (options.same_failure(report->result(), wanted)) break;
+    if (FailsAsFound(found, finding.minimal.plan(), report->result(), options)) break;
     RemoveEvidenceOfRun(report->result());
   }
   return report->result();
 }
 
 // Takes the recorded run of the minimal plan. If that came to something else, the finding keeps what was seen first.
-absl::Status RecordOnce(const run::Result& wanted, const Options& options, Finding* finding) {
-  const absl::StatusOr<run::Result> result = Record(wanted, 1, options, *finding);
+absl::Status RecordOnce(const Finding& found, const Options& options, Finding* finding) {
+  const absl::StatusOr<run::Result> result = Record(found, 1, options, *finding);
   if (!result.ok()) return result.status();
-  const bool is_unknown = wanted.verdict() == run::Result::UNKNOWN;
-  if (is_unknown ? result->verdict() == run::Result::UNKNOWN : options.same_failure(*result, wanted)) {
+  const bool is_unknown = found.result.verdict() == run::Result::UNKNOWN;
+  if (is_unknown ? result->verdict() == run::Result::UNKNOWN : options.same_failure(*result, found.result)) {
     finding->result = *result;
   } else {
     finding->result.add_notes("run once more, it came to: " + HeadlineText(*result));
@@ -103,7 +102,7 @@ void FindFirstSign(const Options& options, Finding* finding) {
 }
 
 // Counts how often the run fails again.
-absl::Status Repeat(const run::Result& wanted, const Options& options, Finding* finding) {
+absl::Status Repeat(const Finding& found, const Options& options, Finding* finding) {
   Tell(options, absl::StrCat("repeating the run ", options.repeats, " times"));
   const auto results =
       RunSideBySide(std::vector<Trial>(options.repeats, finding->minimal), options.system, options.isolated());
@@ -111,7 +110,7 @@ absl::Status Repeat(const run::Result& wanted, const Options& options, Finding* 
   for (const std::optional<run::Result>& result : *results) {
     if (!result) continue;
     ++finding->repeats;
-    finding->repeats_failed += options.same_failure(*result, wanted) ? 1 : 0;
+    finding->repeats_failed += FailsAsFound(found, finding->minimal.plan(), *result, options) ? 1 : 0;
   }
   return absl::OkStatus();
 }
@@ -159,14 +158,8 @@ Trial FittedToNewServer(Trial trial, const Options& options) {
 
 absl::StatusOr<Finding> InvestigateLive(PendingFinding failing, Options options) {
   *failing.mutable_trial() = FittedToNewServer(failing.trial(), options);
-  Finding finding = AsFound(failing);
-  // A failure can be a known defect and something else. A smaller plan that lost the rest would pass as known. With a
-  // user's commands the list of faults tries each fault by itself, and a random plan often meets two known defects.
-  if (std::ranges::none_of(finding.plan.steps(), &plan::Step::has_drill)) {
-    options.same_failure = [found = finding, same = options.same_failure](const run::Result& a, const run::Result& b) {
-      return same(a, b) && !GainsName(found, a) && !GainsName(found, b);
-    };
-  }
+  const Finding found = AsFound(failing);
+  Finding finding = found;
   const bool is_of_commands = IsOfCommands(failing.result());
   if (is_of_commands) {
     const auto begin = std::chrono::steady_clock::now();
@@ -178,19 +171,21 @@ absl::StatusOr<Finding> InvestigateLive(PendingFinding failing, Options options)
   // Plans in the servers of this project are minimised in the simulator, where a run takes milliseconds.
   const bool is_other_system = !failing.trial().system().empty();
   if (is_other_system) MakeSmaller(failing.result(), options, &finding);
-  if (finding.minimal.plan().steps_size() < finding.plan.steps_size()) {
+  const plan::Plan& smaller = finding.minimal.plan();
+  const bool keeps_result = smaller.steps_size() >= found.plan.steps_size() && !GainsName(found, smaller, found.result);
+  if (!keeps_result) {
     // The finding gets the history and the timeline of the smaller plan, or stays with the one that was found.
     constexpr int kRunsMax = 5;
-    const absl::StatusOr<run::Result> result = Record(failing.result(), kRunsMax, options, finding);
+    const absl::StatusOr<run::Result> result = Record(found, kRunsMax, options, finding);
     if (!result.ok() && !absl::IsCancelled(result.status())) return result.status();
-    if (result.ok() && options.same_failure(*result, failing.result())) {
+    if (result.ok() && FailsAsFound(found, smaller, *result, options)) {
       finding.result = *result;
     } else {
       finding.minimal = failing.trial();
       finding.is_minimal = false;
     }
   }
-  if (absl::Status status = Repeat(failing.result(), options, &finding); !status.ok()) return status;
+  if (absl::Status status = Repeat(found, options, &finding); !status.ok()) return status;
   if (is_other_system && !is_of_commands) ShowWithoutHoldfast(options, &finding);
   return finding;
 }
@@ -222,7 +217,7 @@ absl::StatusOr<Finding> InvestigateRun(const PendingFinding& failing, const Opti
   // Two runs are needed only if two runs are what failed.
   finding.minimal.set_twice(failing.result().verdict() == run::Result::NONDETERMINISTIC);
   MakeSmaller(failing.result(), options, &finding);
-  if (absl::Status status = RecordOnce(failing.result(), options, &finding); !status.ok()) return status;
+  if (absl::Status status = RecordOnce(AsFound(failing), options, &finding); !status.ok()) return status;
   // In a large plan the looks take a minute, and the first sign may be that of another defect.
   if (finding.is_minimal && !finding.minimal.twice()) FindFirstSign(options, &finding);
   return finding;
@@ -246,7 +241,7 @@ absl::StatusOr<Finding> RecordUnknown(const PendingFinding& unknown, const Optio
   Finding finding = AsFound(unknown);
   finding.minimal.set_twice(false);
   if (unknown.trial().cluster() == PROCESSES) return finding;
-  if (absl::Status status = RecordOnce(unknown.result(), options, &finding); !status.ok()) return status;
+  if (absl::Status status = RecordOnce(AsFound(unknown), options, &finding); !status.ok()) return status;
   return finding;
 }
 

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
+#include <ranges>
 #include <utility>
 #include <vector>
 
+#include "harness/campaign/findings/finding_text.h"
 #include "harness/plan/shrink/minimize_drill.h"
 #include "harness/plan/shrink/minimize_in_rounds.h"
 #include "harness/plan/shrink/shrink.h"
@@ -32,18 +35,23 @@ absl::StatusOr<MinimizedTrial> MinimizeLiveTrial(const Trial& trial, const run::
                                                  const Options& options) {
   const Clock::time_point deadline = Clock::now() + std::chrono::milliseconds(options.minimize_ms_max);
   const auto is_over = [&] { return options.ShouldStop() || Clock::now() >= deadline; };
-  const auto fails = [&](const run::Result& other) { return options.same_failure(other, result); };
+  const Finding found{.found_by = "", .plan = trial.plan(), .minimal = trial, .result = result};
+  const std::function fails = [&](const Trial& smaller, const run::Result& other) {
+    return FailsAsFound(found, smaller.plan(), other, options);
+  };
   absl::Status broken;
   const auto run = [&](const std::vector<plan::Plan>& plans, bool one_is_enough) -> std::vector<bool> {
     std::vector<Trial> trials(plans.size(), trial);
     for (size_t i = 0; i < plans.size(); ++i) *trials[i].mutable_plan() = plans[i];
     const auto results =
         RunSideBySide(trials, options.system, {.timeout_ms = options.pool.timeout_ms, .should_stop = is_over},
-                      one_is_enough ? fails : std::function<bool(const run::Result&)>());
+                      one_is_enough ? fails : nullptr);
     broken = results.status();
     if (!broken.ok() || is_over()) return {};
     std::vector<bool> failed;
-    for (const std::optional<run::Result>& other : *results) failed.push_back(other && fails(*other));
+    for (const auto& [smaller, other] : std::views::zip(trials, *results)) {
+      failed.push_back(other && fails(smaller, *other));
+    }
     return failed;
   };
   const bool is_drill = std::ranges::any_of(trial.plan().steps(), &plan::Step::has_drill);
@@ -57,6 +65,12 @@ absl::StatusOr<MinimizedTrial> MinimizeLiveTrial(const Trial& trial, const run::
 }
 
 }  // namespace
+
+bool FailsAsFound(const Finding& found, const plan::Plan& plan, const run::Result& result, const Options& options) {
+  if (!options.same_failure(result, found.result)) return false;
+  // The list of faults tries each fault by itself, and a random plan of drills often meets two known defects at once.
+  return std::ranges::any_of(found.plan.steps(), &plan::Step::has_drill) || !GainsName(found, plan, result);
+}
 
 absl::StatusOr<MinimizedTrial> MinimizeTrial(const Trial& trial, const run::Result& result, const Options& options) {
   MinimizedTrial minimized{.trial = trial};

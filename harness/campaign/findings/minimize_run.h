@@ -7,6 +7,7 @@
 #include <cstddef>
 
 #include "absl/status/statusor.h"
+#include "harness/campaign/findings/finding.h"
 #include "harness/campaign/options.h"
 
 namespace holdfast::campaign {
@@ -16,6 +17,11 @@ struct MinimizedTrial {
   size_t runs = 0;
   bool is_minimal = false;  // no smaller plan that was tried fails in the same way
 };
+
+// Returns whether a run of `plan` that came to `result` can stand for the failure that was found. It has to be the same
+// failure by `options`. Unless the plan has a user's commands, it must also resemble no further known defect: a failure
+// can be a known defect and something else, and a plan that has lost the rest would pass as known.
+bool FailsAsFound(const Finding& found, const plan::Plan& plan, const run::Result& result, const Options& options);
 
 // `result` is what `trial` came to. A trial with a crash point stays as it is: with a step less, the point is another
 // place. FailedPrecondition if the trial does not fail again as it did; Cancelled if it was stopped before that was

@@ -40,12 +40,12 @@ size_t RunsAtOnce() { return 2 * static_cast<size_t>(DefaultJobs()); }
 
 absl::StatusOr<std::vector<std::optional<run::Result>>> RunSideBySide(
     const std::vector<Trial>& trials, System* system, const IsolatedOptions& isolated,
-    const std::function<bool(const run::Result&)>& is_enough) {
+    const std::function<bool(const Trial&, const run::Result&)>& is_enough) {
   std::vector<std::optional<run::Result>> results(trials.size());
   bool has_enough = false;
   const auto done = [&](uint64_t number, TrialReport report) {
     results[number] = std::move(*report.mutable_result());
-    has_enough |= is_enough && is_enough(*results[number]);
+    has_enough |= is_enough && is_enough(trials[number], *results[number]);
   };
   const absl::Status status =
       RunMany({.jobs = static_cast<int>(RunsAtOnce()), .tasks_per_child = 1, .timeout_ms = isolated.timeout_ms},

@@ -35,10 +35,10 @@ absl::StatusOr<std::vector<TrialReport>> RunAll(size_t count, const std::functio
 size_t RunsAtOnce();
 
 // Runs trials on real servers, several at a time. Returns their results in their order; nullopt for those that were
-// ended. `is_enough` ends all other runs once it says so; it may be empty.
+// ended. `is_enough` is shown each trial with its result, and ends all other runs once it says so. It may be empty.
 absl::StatusOr<std::vector<std::optional<run::Result>>> RunSideBySide(
     const std::vector<Trial>& trials, System* system, const IsolatedOptions& isolated,
-    const std::function<bool(const run::Result&)>& is_enough = nullptr);
+    const std::function<bool(const Trial&, const run::Result&)>& is_enough = nullptr);
 
 }  // namespace holdfast::campaign
 
