@@ -147,12 +147,12 @@ class Remedies(InFolder):
 
     def test_a_retry_does_not_blame_a_trap_that_keeps_the_status(self) -> None:
         for trap in ("trap 'echo stopping; exit 0' INT TERM", "trap '[ $? = 0 ] && exit 0; exit 1' EXIT",
-                     "trap 'exit 0' INT TERM; trap 'rm lock' EXIT"):
+                     "trap 'exit 0' INT TERM; trap 'rm lock' EXIT", "end() { [ $1 = 0 ] && exit 0; exit 1; }\ntrap 'end $?' EXIT"):
             self.assertIn("The script goes on", self.remedy_of_killed_dump(trap, "for a in 1 2; do", "pg_dump a && break", "done"), trap)
 
     def test_a_trap_that_loses_the_status_is_blamed(self) -> None:
         loop = "for a in 1 2; do\npg_dump a && exit\ndone\nexit 1"
-        for trap in ("on_exit() {\nrm lock\nexit 0\n}\ntrap on_exit 0", """trap 'echo "status $?"; exit 0' EXIT"""):
+        for trap in ("on_exit() {\nrm lock\nexit 0\n}\ntrap on_exit 0", """trap 'echo "status=$?"; exit 0' EXIT"""):
             self.assertIn("The trap for EXIT", self.remedy_of_killed_dump(trap, loop), trap)
 
     def test_a_status_that_is_only_printed_has_no_branch(self) -> None:

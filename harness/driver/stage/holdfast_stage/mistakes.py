@@ -136,8 +136,8 @@ def _how_to_report(call: Call) -> str:
         return "A pipe has the status of its last program. Use bash with `set -o pipefail`" + ending
     if line.endswith("&"):
         return "`wait` alone ignores the status of a job. Use `wait $! || exit 1`."
-    trap = source.with_functions("\n".join(re.findall(r"\btrap (?:(?!\btrap ).)* (?:EXIT|(?<!\bexit )0)\b", code)), call.file)
-    may_pass_on = re.search(r'(=|[\[(] *|\b(test|case|exit) )"?\$\?', trap)  # It does more with the status than print it.
+    trap = source.with_functions("\n".join(re.findall(r"\btrap (?:(?!\btrap [^-]).)* (?:EXIT|(?<!\bexit )0)\b", code)), call.file)
+    may_pass_on = "$?" in re.sub(r"""\b(echo|printf|log\w*) ("[^"]*"|[^;&|\n])*""", "", trap)  # It does more than print the status.
     if (ends_script or (may_retry and not may_pass_on)) and re.search(r"\bexit 0", trap):
         return "The trap for EXIT replaces the status. Leave out its `exit 0`" + ending
     return f"The script goes on after the failure. {then[0].upper()}{then[1:]}."
