@@ -204,8 +204,11 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
       cause->set_is_gone(++passed[plan] == open.times);
       return true;
     }
-    const bool is_same = SameReport(result, cause->result());
     PendingFinding found = PendingOf(trial, result, absl::StrCat("replay of ", ids[plan]), "");
+    // A cause may be known by its names, which must not cover a failure that lacks them.
+    const std::vector<std::string> names = ResembledNames(FindingOf(*cause));
+    const bool is_same =
+        SameReport(result, cause->result()) && (names.empty() || names == ResembledNames(AsFound(found)));
     cause->set_is_gone(false);
     if (!is_same) Note(absl::StrCat(ids[plan], " stays open: its plan now fails in another way, which may hide it"));
     if (is_same && trial.plan().seed() == cause->minimal().plan().seed()) {

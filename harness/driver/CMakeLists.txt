@@ -134,7 +134,7 @@ holdfast_command_test(driver_sdk_groups LABELS unit short COMMAND ${here}/sdk/gr
 holdfast_command_test(driver_sdk_messages LABELS unit short COMMAND ${here}/sdk/write_messages.py --check)
 set(drivers_test ${here}/drivers_test.py $<TARGET_FILE:holdfast>)
 holdfast_command_test(drivers LABELS scenario server
-  COMMAND ${drivers_test} Modules MinimisingGainsNoName ChangesThatCancelOut.test_example)
+  COMMAND ${drivers_test} Modules MinimisingKeepsNames ChangesThatCancelOut.test_example)
 holdfast_command_test(drivers_etcd LABELS scenario server etcd COMMAND ${drivers_test} ChangesThatCancelOut.test_etcd)
 holdfast_command_test(drivers_mongodb LABELS scenario server mongodb
   COMMAND ${drivers_test} ChangesThatCancelOut.test_mongodb VersionsOfMongodbTools)

@@ -91,8 +91,8 @@ class Modules(InFolder):
         self.assertRegex(self.holdfast("systems", "test", "./kv_driver.py"), "snapshot, restore +ok")
 
 
-class MinimisingGainsNoName(InFolder):
-    """Without the setting, the failure would be taken for a shipped defect that it does not resemble now."""
+class MinimisingKeepsNames(InFolder):
+    """Without the setting, the failure would resemble other shipped defects than it does now."""
 
     def minimal_plan(self, system: str, errors: dict[str, str], name: str, value: str) -> str:
         for file in ("first_driver.py", "kv_server.py"):
@@ -109,6 +109,10 @@ class MinimisingGainsNoName(InFolder):
 
     def test_one_defect_does_not_become_another(self) -> None:
         errors = {"usual": "no such column: Inf", "other": "no such table: sqlite_sequence"}
+        self.assertIn('"other"', self.minimal_plan("sqlite", errors, "error", "other"))
+
+    def test_two_defects_do_not_become_one(self) -> None:
+        errors = {"usual": "no such column: Inf", "other": "no such column: Inf; no such table: sqlite_sequence"}
         self.assertIn('"other"', self.minimal_plan("sqlite", errors, "error", "other"))
 
     def test_a_setting_that_changes_no_name_goes(self) -> None:

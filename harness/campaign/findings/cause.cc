@@ -139,7 +139,9 @@ std::vector<CauseMark> MarksOf(const Finding& finding) {
     if (mark->has_released()) SetResembled(ReleasedResembledNames(finding), mark->mutable_released());
   }
   // The same fault can spoil a backup by a known defect with one of a recipe's choices, and by a mistake with another.
-  if (std::ranges::any_of(finding.minimal.plan().steps(), &plan::Step::has_drill)) {
+  // Likewise, a setting of a driver can rule out the known defect that another plan shows in the same words.
+  if (!finding.minimal.system().empty() ||
+      std::ranges::any_of(finding.minimal.plan().steps(), &plan::Step::has_drill)) {
     marks.front().set_resembles(absl::StrJoin(ResembledNames(finding), " "));
   }
   // In a plan that could still become smaller, the first sign may be that of another defect.

@@ -112,12 +112,12 @@ std::vector<std::string> ResembledNames(const Finding& finding) {
   return names;
 }
 
-bool GainsName(Finding finding, const plan::Plan& plan, const run::Result& result) {
+bool TakesOtherNames(Finding finding, const plan::Plan& plan, const run::Result& result) {
   const std::vector<std::string> own = ResembledNames(finding);
   *finding.minimal.mutable_plan() = plan;
   finding.result = result;
-  return std::ranges::any_of(ResembledNames(finding),
-                             [&own](const std::string& name) { return !std::ranges::contains(own, name); });
+  const std::vector<std::string> names = ResembledNames(finding);
+  return !names.empty() && names != own;
 }
 
 std::vector<std::string> UnguardedDefects(const Finding& finding) {

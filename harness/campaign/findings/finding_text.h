@@ -31,8 +31,9 @@ std::vector<std::string> ResembledDefects(const Finding& finding, std::string_vi
 std::vector<std::string> ResembledNames(const Finding& finding);
 std::vector<std::string> ReleasedResembledNames(const Finding& finding);
 
-// Returns whether the finding would resemble a further defect with that plan and that result in place of its own.
-bool GainsName(Finding finding, const plan::Plan& plan, const run::Result& result);
+// Returns whether the finding, with that plan and that result in place of its own, would resemble known defects, but
+// not exactly those that it resembles now.
+bool TakesOtherNames(Finding finding, const plan::Plan& plan, const run::Result& result);
 // Returns the lines of ResembledDefects if the finding is about a user's commands, and resembles only defects of tools
 // against which no script can guard. Such a finding is only a warning.
 std::vector<std::string> UnguardedDefects(const Finding& finding);

@@ -363,10 +363,22 @@ TEST(FindingTextTest, AResultThatHasLostAllButAKnownDefectGainsItsName) {
     return FindingIn("mariadb", {"namespaces.nodes-differ", {{"difference_count", differences}}, {}, {routine}});
   };
   const plan::Plan plan = with(1).minimal.plan();
-  EXPECT_TRUE(GainsName(with(2), plan, with(1).result));
-  EXPECT_FALSE(GainsName(with(3), plan, with(2).result));
-  EXPECT_FALSE(GainsName(with(1), plan, with(1).result));
-  EXPECT_FALSE(GainsName(with(1), plan, with(2).result));
+  EXPECT_TRUE(TakesOtherNames(with(2), plan, with(1).result));
+  EXPECT_FALSE(TakesOtherNames(with(3), plan, with(2).result));
+  EXPECT_FALSE(TakesOtherNames(with(1), plan, with(1).result));
+  EXPECT_FALSE(TakesOtherNames(with(1), plan, with(2).result));
+}
+
+TEST(FindingTextTest, AFailureWhoseSettingRulesOutAKnownDefectIsAnotherCause) {
+  const auto mark_with = [](const std::string& format) {
+    Finding finding =
+        FailedRestoreIn("postgres", R"(COPY failed for table "t": it violates foreign key constraint "k")");
+    Choose(finding, "dump_format", format);
+    return MarksOf(finding).front();
+  };
+  EXPECT_TRUE(SameCause(mark_with("directory"), mark_with("custom")));
+  EXPECT_FALSE(SameCause(mark_with("directory"), mark_with("tar")));
+  EXPECT_EQ(IdOf(mark_with("directory")), IdOf(mark_with("tar")));
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {

@@ -172,7 +172,8 @@ absl::StatusOr<Finding> InvestigateLive(PendingFinding failing, Options options)
   const bool is_other_system = !failing.trial().system().empty();
   if (is_other_system) MakeSmaller(failing.result(), options, &finding);
   const plan::Plan& smaller = finding.minimal.plan();
-  const bool keeps_result = smaller.steps_size() >= found.plan.steps_size() && !GainsName(found, smaller, found.result);
+  const bool keeps_result =
+      smaller.steps_size() >= found.plan.steps_size() && !TakesOtherNames(found, smaller, found.result);
   if (!keeps_result) {
     // The finding gets the history and the timeline of the smaller plan, or stays with the one that was found.
     constexpr int kRunsMax = 5;

@@ -69,7 +69,7 @@ absl::StatusOr<MinimizedTrial> MinimizeLiveTrial(const Trial& trial, const run::
 bool FailsAsFound(const Finding& found, const plan::Plan& plan, const run::Result& result, const Options& options) {
   if (!options.same_failure(result, found.result)) return false;
   // The list of faults tries each fault by itself, and a random plan of drills often meets two known defects at once.
-  return std::ranges::any_of(found.plan.steps(), &plan::Step::has_drill) || !GainsName(found, plan, result);
+  return std::ranges::any_of(found.plan.steps(), &plan::Step::has_drill) || !TakesOtherNames(found, plan, result);
 }
 
 absl::StatusOr<MinimizedTrial> MinimizeTrial(const Trial& trial, const run::Result& result, const Options& options) {

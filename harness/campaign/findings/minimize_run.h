@@ -19,8 +19,8 @@ struct MinimizedTrial {
 };
 
 // Returns whether a run of `plan` that came to `result` can stand for the failure that was found. It has to be the same
-// failure by `options`. Unless the plan has a user's commands, it must also resemble no further known defect: a failure
-// can be a known defect and something else, and a plan that has lost the rest would pass as known.
+// failure by `options`. Unless the plan has a user's commands, it must also resemble the same known defects or none: a
+// failure can be a known defect and something else, and a plan that has lost the rest would pass as known.
 bool FailsAsFound(const Finding& found, const plan::Plan& plan, const run::Result& result, const Options& options);
 
 // `result` is what `trial` came to. A trial with a crash point stays as it is: with a step less, the point is another
