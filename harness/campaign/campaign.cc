@@ -176,7 +176,7 @@ void RunningCampaign::TellProgress(const std::string& what, uint64_t done, uint6
 absl::Status RunningCampaign::ReplayOpenCauses() {
   KnownPlans open{.times = kRunsOfReplay, .new_seeds = true};
   if (!options_.system->capabilities().deterministic) open.times = std::max(options_.repeats, 1u);
-  std::vector<std::string> ids;
+  std::vector<StoredCause*> causes;  // A repeated field keeps its messages in place when it grows.
   for (StoredCause& cause : *state_.mutable_causes()) {
     if (!cause.from_earlier() || cause.cause().times_seen() > 0) continue;
     Trial trial = cause.minimal();
@@ -185,7 +185,7 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
     if (trial.has_use() || options_.settings.has_use()) *trial.mutable_use() = options_.settings.use();
     const absl::Status valid = plan::Validate(trial.plan(), options_.system->capabilities(), nullptr);
     if (valid.ok()) {
-      ids.push_back(cause.cause().id());
+      causes.push_back(&cause);
       open.trials.push_back(std::move(trial));
       continue;
     }
@@ -193,26 +193,26 @@ absl::Status RunningCampaign::ReplayOpenCauses() {
                       " can't be replayed: its plan is no longer valid: ", std::string(valid.message())));
     CountPlan(PendingOf(trial, cause.result(), cause.cause().found_by(), ""), &cause);
   }
-  std::vector<uint64_t> passed(ids.size());
+  std::vector<uint64_t> passed(causes.size());
   open.done = [&](size_t plan, const Trial& trial, const TrialReport& report) {
-    TellProgress("open causes", plan, ids.size());
-    const auto cause = std::ranges::find(*state_.mutable_causes(), ids[plan],
-                                         [](const StoredCause& stored) { return stored.cause().id(); });
+    TellProgress("open causes", plan, causes.size());
+    StoredCause* const cause = causes[plan];
+    const std::string id = cause->cause().id();
     const run::Result& result = report.result();
     if (result.verdict() == run::Result::BROKEN || result.verdict() == run::Result::UNKNOWN) return true;
     if (!IsFailure(result)) {
       cause->set_is_gone(++passed[plan] == open.times);
       return true;
     }
-    PendingFinding found = PendingOf(trial, result, absl::StrCat("replay of ", ids[plan]), "");
+    PendingFinding found = PendingOf(trial, result, absl::StrCat("replay of ", id), "");
     // A cause may be known by its names, which must not cover a failure that lacks them.
     const std::vector<std::string> names = ResembledNames(FindingOf(*cause));
     const bool is_same =
         SameReport(result, cause->result()) && (names.empty() || names == ResembledNames(AsFound(found)));
     cause->set_is_gone(false);
-    if (!is_same) Note(absl::StrCat(ids[plan], " stays open: its plan now fails in another way, which may hide it"));
+    if (!is_same) Note(absl::StrCat(id, " stays open: its plan now fails in another way, which may hide it"));
     if (is_same && trial.plan().seed() == cause->minimal().plan().seed()) {
-      CountPlan(found, &*cause);
+      CountPlan(found, cause);
       return false;
     }
     // The cause shows with another seed only, so the folder that replays it has to change; or another cause has come

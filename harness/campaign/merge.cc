@@ -47,6 +47,7 @@ absl::Status AddCauses(const CampaignPart& part, CampaignFolder* out, StoredCamp
       same = merged->add_causes();
       *same = cause;
       same->mutable_cause()->clear_folder();
+      MakeLastIdUnique(merged);
     } else {
       JoinCauses(cause, same);
     }

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "harness/campaign/build_info.h"
@@ -15,6 +17,7 @@
 #include "harness/campaign/findings/finding_text.h"
 #include "harness/campaign/output/result_text.h"
 #include "harness/history/utf8.h"
+#include "sut/base/prng.h"
 
 namespace holdfast::campaign {
 namespace {
@@ -67,11 +70,16 @@ void DescribeFinding(const Finding& finding, Cause* cause) {
   cause->set_why_no_script(finding.why_no_script);
 }
 
+std::string IdWithNames(const CauseMark& mark) {
+  return absl::StrFormat("%s-%04x", IdOf(mark), sut::MixString(mark.resembles()) >> 48);
+}
+
 Cause::State StateOf(const StoredCause& stored, const CauseContext& context, Cause* cause) {
   if (stored.is_gone()) return Cause::GONE;
   std::set<std::string> ids = {stored.cause().id()};
   for (const CauseMark& mark : stored.marks()) {
     ids.insert(IdOf(mark));
+    if (mark.has_resembles()) ids.insert(IdWithNames(mark));
     if (mark.has_released()) ids.insert(IdOf(mark.released()));
   }
   const KnownCause* known = context.known == nullptr ? nullptr : context.known->Find(ids);
@@ -167,18 +175,29 @@ StoredCause* AddCause(const PendingFinding& found, const Finding& finding, Store
   StoredCause* stored = state->add_causes();
   Cause* cause = stored->mutable_cause();
   *cause = CauseOf(finding);
-  // Two causes can look alike in the id only if one of them could not be made small.
-  std::string id = IdOf(marks.front());
-  const auto taken = [&] {
-    return std::ranges::count_if(state->causes(), [&](const StoredCause& other) { return other.cause().id() == id; });
-  };
-  for (int i = 2; taken() > 0; ++i) id = absl::StrCat(IdOf(marks.front()), "-", i);
-  cause->set_id(id);
+  cause->set_id(IdOf(marks.front()));
   cause->set_first_seen(found.found_at());
   for (const CauseMark& mark : marks) AddMark(mark, stored);
   SetExample(finding, stored);
   CountPlan(found, stored);
+  MakeLastIdUnique(state);
   return stored;
+}
+
+void MakeLastIdUnique(StoredCampaign* state) {
+  const auto earlier = state->causes() | std::views::take(state->causes_size() - 1);
+  const auto owner_of = [&earlier](const std::string& id) {
+    return std::ranges::find(earlier, id, [](const StoredCause& other) { return other.cause().id(); });
+  };
+  StoredCause& last = *state->mutable_causes()->rbegin();
+  const auto owner = owner_of(last.cause().id());
+  if (owner == earlier.end()) return;
+  const bool has_other_names = !last.marks().empty() && !owner->marks().empty() && last.marks(0).has_resembles() &&
+                               last.marks(0).resembles() != owner->marks(0).resembles();
+  const std::string stem = has_other_names ? IdWithNames(last.marks(0)) : last.cause().id();
+  std::string id = stem;
+  for (int i = 2; owner_of(id) != earlier.end(); ++i) id = absl::StrCat(stem, "-", i);
+  last.mutable_cause()->set_id(id);
 }
 
 void SetExample(const Finding& finding, StoredCause* stored) {

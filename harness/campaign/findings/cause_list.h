@@ -37,6 +37,9 @@ Finding FindingOf(const StoredCause& cause);
 
 // Makes a cause of a finding that no other one explains.
 StoredCause* AddCause(const PendingFinding& found, const Finding& finding, StoredCampaign* state);
+// Lengthens the id of the last cause if an earlier one has it too. If the two resemble other known defects, the ending
+// is made of these, so that it means the same cause in every campaign. Otherwise it is a number.
+void MakeLastIdUnique(StoredCampaign* state);
 // Takes the finding as the example that represents the cause from now on. It has no folder yet.
 void SetExample(const Finding& finding, StoredCause* cause);
 // Remembers what a finding of the cause looks like. Marks of minimal plans displace all others.

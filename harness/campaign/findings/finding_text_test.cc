@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/campaign/findings/cause.h"
+#include "harness/campaign/findings/cause_list.h"
 #include "harness/check/violation/codes.h"
 #include "harness/run/violation_record.h"
 #include "nlohmann/json.hpp"
@@ -379,6 +380,27 @@ TEST(FindingTextTest, AFailureWhoseSettingRulesOutAKnownDefectIsAnotherCause) {
   EXPECT_TRUE(SameCause(mark_with("directory"), mark_with("custom")));
   EXPECT_FALSE(SameCause(mark_with("directory"), mark_with("tar")));
   EXPECT_EQ(IdOf(mark_with("directory")), IdOf(mark_with("tar")));
+}
+
+TEST(FindingTextTest, TheIdOfACauseThatOnlyItsNamesSetApartMeansItInEveryCampaign) {
+  const auto campaign_of = [](const std::vector<std::string>& formats) {
+    StoredCampaign state;
+    for (const std::string& format : formats) {
+      Finding finding = FailedRestoreIn("postgres", R"(COPY failed for table "t": it violates foreign key constraint)");
+      Choose(finding, "dump_format", format);
+      AddCause(PendingFinding(), finding, &state);
+    }
+    return state;
+  };
+  const StoredCampaign first = campaign_of({"directory", "tar"});
+  const std::string entry = R"(known { reason: "r" link: "https://example.org/1" expires: "2030-01-01" cause: ")";
+  const KnownCauses known = KnownCauses::Parse(entry + first.causes(1).cause().id() + "\" }", "file").value();
+  const CauseContext context{.folder = "", .today = "2029-01-01", .known = &known};
+  const StoredCampaign second = campaign_of({"tar", "directory"});
+  EXPECT_FALSE(IsKnown(first.causes(0), context));
+  EXPECT_TRUE(IsKnown(first.causes(1), context));
+  EXPECT_TRUE(IsKnown(second.causes(0), context));
+  EXPECT_FALSE(IsKnown(second.causes(1), context));
 }
 
 TEST(FindingTextTest, AChangedDatabaseIsTakenForAnUnsyncedOneOnlyIfNothingElseHasChanged) {
