@@ -2,10 +2,10 @@
 //
 // A defect shows in many plans, and in each with other rows, nodes and numbers. Two findings count as one cause if they
 // have the same code and the same identifying facts, the seen differs from the expected in the same way, and their
-// minimal plans need the same kinds of steps. A minimal finding also joins a cause if all that holds for what was wrong
-// first in its run, since rows that a restore lost may be missed by a read long after it. All of that is a guess from
-// outside: two defects that look alike in all of it count as one. In doubt causes stay apart, since one that is listed
-// as known would hide the other.
+// minimal plans need the same kinds of steps. Behind a driver they must also resemble the same known defects. A minimal
+// finding also joins a cause if all that holds for what was wrong first in its run, since rows that a restore lost may
+// be missed by a read long after it. All of that is a guess from outside: two defects that look alike in all of it
+// count as one. In doubt causes stay apart, since one that is listed as known would hide the other.
 //
 // No sentence of a checker has a part in this. A mark also holds the one that release 27d2a8d would have given, by
 // which it is compared with the marks and ids that users have stored.
