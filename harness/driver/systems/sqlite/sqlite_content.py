@@ -13,6 +13,7 @@ from pathlib import Path
 from holdfast_sdk import Uncertain
 from holdfast_sdk import messages as pb
 from holdfast_sdk.content import as_rows, brief
+from sqlite_pages import check_pages
 from sqlite_settings import FILE
 from sqlite_shell import Damaged, Database, Rejected
 from sqlite_survey import EXACT, HEADER_FIELDS
@@ -61,13 +62,14 @@ def _read(database: Database, space: int, deadline: float, is_new: bool) -> pb.R
             shell.run("BEGIN; SELECT count(*) FROM sqlite_schema;", deadline)
             try:
                 lines = shell.run("\n".join(shell.run(queries(space), deadline)), deadline)
-                complaints = [line for line in shell.run("PRAGMA integrity_check(4);", deadline) if not line.startswith("***")]
+                if (report := shell.run("PRAGMA integrity_check(4);", deadline)) == ["ok"]:
+                    report = check_pages(shell, deadline)
             except Rejected as error:  # The transaction has its lock, so no other client is the reason.
                 raise Damaged(str(error)) from error
             shell.run("COMMIT;", deadline)
     except Damaged as error:
         return pb.Rows(contradictions=[f"the database can't be read: {error}"])
-    if complaints != ["ok"]:
+    if (complaints := [line for line in report if not line.startswith("***")]) != ["ok"]:
         return pb.Rows(contradictions=["\n".join(["integrity_check fails: " + re.sub(r"\d+", "N", complaints[0]), *complaints])])
     things = collections.defaultdict(list)
     for line in lines:

@@ -38,6 +38,16 @@ class File(omissions.Scratch):
         self._path.unlink(missing_ok=True)
         return self.run("\n".join(statements)).stderr.splitlines()
 
+    def forget_free_list(self) -> None:
+        data = self._path.read_bytes()
+        self._path.write_bytes(data[:32] + bytes(8) + data[40:])
+
+    def put_first_table_on_free_list(self) -> None:
+        """Its page takes the place of the first leaf: https://sqlite.org/fileformat.html#the_freelist."""
+        data = self._path.read_bytes()
+        leaf = (int.from_bytes(data[32:36]) - 1) * int.from_bytes(data[16:18]) + 8
+        self._path.write_bytes(data[:leaf] + (2).to_bytes(4) + data[leaf + 4:])
+
     def dump(self) -> list[str]:
         statements = [""]
         for line in self.run(".dump").stdout.splitlines(keepends=True):
@@ -84,6 +94,16 @@ class ReaderTest(FileTest):
         for using in ("vec0(e float[4])", "fts5(t, tokenize = own)"):
             (objects,) = self.readings(table.format(f"CREATE VIRTUAL TABLE f USING {using}"))
             self.assertIn(("table", "f"), [(one.kind, one.name) for one in objects], using)
+
+    def test_a_wrong_free_list_is_damage_whatever_comes_first_in_the_schema(self) -> None:
+        tables = "CREATE TABLE t (a); CREATE TABLE u (a); INSERT INTO u VALUES (zeroblob(20000)); DROP TABLE u;"
+        for last in ("", "CREATE VIEW v AS SELECT 1;", "CREATE VIRTUAL TABLE v USING dbstat;"):
+            for spoil in (self.file.forget_free_list, self.file.put_first_table_on_free_list):
+                with self.subTest(last=last, spoil=spoil.__name__):
+                    (whole,) = self.readings(tables + last)
+                    self.assertNotEqual(whole, [])
+                    spoil()
+                    self.assertEqual(self.file.read(), [])
 
     def test_only_a_text_that_ends_at_its_nul_meets_the_known_defect(self) -> None:
         table = "CREATE TABLE t (id PRIMARY KEY, a); INSERT INTO t VALUES (1, {});"

@@ -13,6 +13,7 @@ from holdfast_sdk import messages as pb
 from sqlite_backups import restore_runs, save_arguments
 from sqlite_clients import statement_of
 from sqlite_litestream import AFTER_THE_END, restore_target
+from sqlite_pages import CHECK_OF_COPY
 from sqlite_settings import ALONE, BUSY_MS, FILE, OF_CONNECTION, OF_FILE, TABLES, Settings
 
 IDLE_S = 1.5
@@ -54,6 +55,8 @@ content() {{
 {queries}
 END
     sql 'PRAGMA integrity_check'
+    # With a view or a virtual table in the schema, that may skip the free list. So a copy without them is checked, too.
+    rm -f "$dir"/pages.db* && sql ".backup '$dir/pages.db'" && sqlite3 -batch -init /dev/null "$dir/pages.db" {check_of_copy}
   }} 2>&1 | grep -a {wanted} | LC_ALL=C sort
 }}"""
 
@@ -99,7 +102,8 @@ class Script:
         # Errors and complaints count as differences of tables.
         wanted = "-vE '^(definition|sequence|statistics|header): '" if kind == "table" else f"'^{kind}: '"
         queries = sqlite_content.queries(0, "list" if kind == "list" else "table")
-        return pb.ScriptLines(["content"], functions=CONTENT.format(queries=queries, wanted=wanted))
+        return pb.ScriptLines(["content"], functions=CONTENT.format(queries=queries, wanted=wanted,
+                                                                    check_of_copy=shlex.join(CHECK_OF_COPY)))
 
     def _save(self, path: str) -> pb.ScriptLines:
         if not self._settings.replicates:

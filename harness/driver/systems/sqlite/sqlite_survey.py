@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 
 from holdfast_sdk import messages as pb
 from holdfast_sdk.groups import Groups, Rows, listed
+from sqlite_pages import check_pages
 from sqlite_shell import Damaged, Rejected, Shell
 
 Kind = pb.Description.ObjectKind
@@ -98,6 +99,8 @@ class Survey:
                 if not _check_integrity(shell, _quoted(name, "'"), deadline):
                     self.notes.add(f"The table {name} needs a collation, a function or a module that only your application has. So "
                                    "its indexes were not checked, nor whether a page of the file has two uses or none.")
+        elif (complaints := check_pages(shell, deadline)) != ["ok"]:
+            raise Damaged(" ".join(complaints[:2]))
         if self.first_schema is None:
             self.first_schema = [sql for _, name, sql, is_shadow in schema if name != "sqlite_sequence" and not is_shadow]
         yield from (Object("pragma", name, "", shell.run(f"PRAGMA {name};", deadline)[0]) for name in HEADER_FIELDS)
