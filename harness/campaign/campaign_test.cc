@@ -294,6 +294,36 @@ TEST_F(CampaignTest, MergedShardsComeToTheSameAsTheirSeedsAlone) {
   EXPECT_THAT(std::string(ReadParts({folders[0], folders[0]}).status().message()), HasSubstr("count twice"));
 }
 
+TEST_F(CampaignTest, AMergeHidesNoCauseInAnotherOne) {
+  Run(Folder("part"), SettingsOf(SeedOfShard(5, 1, 2), 12, {"metadata-not-synced"}));
+  const CampaignPart part = ReadParts({Folder("part")}).value().front();
+  ASSERT_EQ(part.state.causes_size(), 1);
+  const auto merge = [this](const std::vector<CampaignPart>& parts, const KnownCauses& known = {}) {
+    fs::remove_all(Folder("merged"));
+    return MergeCampaigns(parts, known, CampaignFolder::Open(Folder("merged"), {}).value().get()).value();
+  };
+  CampaignPart other = part;
+  Cause* const twin = other.state.mutable_causes(0)->mutable_cause();
+  twin->set_id("twin");
+  twin->set_found_by("another plan");
+  EXPECT_EQ(merge({part, other}).causes_size(), 1);
+
+  CampaignPart both = part;
+  *both.state.add_causes() = other.state.causes(0);
+  EXPECT_EQ(merge({both}).causes_size(), 2) << "their own part has told them apart";
+
+  const std::string entry =
+      R"(known { cause: "twin" reason: "r" link: "https://example.org/1" expires: "9999-12-31" })";
+  EXPECT_EQ(merge({other, part}, KnownCauses::Parse(entry, "file").value()).verdict(), Campaign::FINDINGS);
+
+  CampaignPart gone = part;
+  gone.state.mutable_causes(0)->set_is_gone(true);
+  for (const Campaign& merged : {merge({gone, other}), merge({other, gone})}) {
+    ASSERT_EQ(merged.causes_size(), 1);
+    EXPECT_EQ(merged.causes(0).found_by(), "another plan") << "the next night has to replay the plan that still fails";
+  }
+}
+
 TEST_F(CampaignTest, AMergeOfAPartThatWasStoppedIsNoPass) {
   Options stopped = DefaultOptions();
   uint64_t done = 0;

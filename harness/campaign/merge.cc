@@ -33,16 +33,29 @@ Finding FindingIn(const CampaignPart& part, const StoredCause& cause) {
   return finding;
 }
 
-bool IsBetterExample(const Cause& cause, const Cause& than) {
-  if (cause.is_minimal() != than.is_minimal()) return cause.is_minimal();
-  return cause.steps_size() < than.steps_size();
+// The next night replays the example, so it must be a plan that still fails.
+bool IsBetterExample(const StoredCause& stored, const StoredCause& than) {
+  if (stored.is_gone() != than.is_gone()) return than.is_gone();
+  if (stored.cause().is_minimal() != than.cause().is_minimal()) return stored.cause().is_minimal();
+  return stored.cause().steps_size() < than.cause().steps_size();
 }
 
-absl::Status AddCauses(const CampaignPart& part, CampaignFolder* out, StoredCampaign* merged) {
+bool IsListed(StoredCause cause, const CauseContext& context) {
+  cause.clear_is_gone();
+  return IsKnown(cause, context);
+}
+
+// A cause has the marks of many findings, so two causes can share one. That must not join those which their own part
+// has told apart, nor hide one that the user has not listed in one that is listed.
+absl::Status AddCauses(const CampaignPart& part, const CauseContext& context, CampaignFolder* out,
+                       StoredCampaign* merged) {
+  std::set<const StoredCause*> of_this_part;  // A repeated field keeps its messages in place when it grows.
   for (const StoredCause& cause : part.state.causes()) {
-    StoredCause* same = FindCause({cause.marks().begin(), cause.marks().end()}, merged);
+    StoredCause* same = FindCause({cause.marks().begin(), cause.marks().end()}, merged, [&](const StoredCause& other) {
+      return !of_this_part.contains(&other) && IsListed(other, context) == IsListed(cause, context);
+    });
     const bool is_new = same == nullptr;
-    const bool is_better = is_new || IsBetterExample(cause.cause(), same->cause());
+    const bool is_better = is_new || IsBetterExample(cause, *same);
     if (is_new) {
       same = merged->add_causes();
       *same = cause;
@@ -51,6 +64,7 @@ absl::Status AddCauses(const CampaignPart& part, CampaignFolder* out, StoredCamp
     } else {
       JoinCauses(cause, same);
     }
+    of_this_part.insert(same);
     if (!is_better) continue;
     const Finding finding = FindingIn(part, cause);
     const absl::StatusOr<std::string> folder = out->WriteFinding(finding, "findings");
@@ -143,7 +157,7 @@ absl::StatusOr<Campaign> MergeCampaigns(const std::vector<CampaignPart>& parts, 
   std::set<std::string> machines;
   for (const CampaignPart& part : parts) {
     AddPartOf(part, &merged);
-    if (absl::Status status = AddCauses(part, out, &merged); !status.ok()) return status;
+    if (absl::Status status = AddCauses(part, context, out, &merged); !status.ok()) return status;
     machines.insert(part.state.campaign().machine());
   }
   merged.mutable_campaign()->set_machine(machines.size() == 1 ? *machines.begin()

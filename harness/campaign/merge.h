@@ -1,6 +1,7 @@
 // Makes one campaign of several that ran elsewhere, for example as the shards of one night on many machines.
 //
-// Counts add up, findings join their causes, and a cause that any part has seen is there. The parts stay as they are.
+// Counts add up, findings join their causes, and a cause that any part has seen is there. Two causes stay apart if they
+// are of one part, or if only one of them is known. The parts stay as they are.
 
 #ifndef HARNESS_CAMPAIGN_MERGE_H_
 #define HARNESS_CAMPAIGN_MERGE_H_

@@ -136,7 +136,8 @@ Cause CauseOfPending(const PendingFinding& pending) {
   return cause;
 }
 
-StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state) {
+StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state,
+                       const std::function<bool(const StoredCause&)>& may_join) {
   // The first mark counts most, and a cause's own report more than what was wrong first in one of its runs.
   for (const CauseMark& mark : marks) {
     for (const bool is_first_sign : {false, true}) {
@@ -144,7 +145,7 @@ StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* stat
         return other.is_first_sign() == is_first_sign && SameCause(mark, other);
       };
       for (StoredCause& cause : *state->mutable_causes()) {
-        if (std::ranges::any_of(cause.marks(), is_same)) return &cause;
+        if (std::ranges::any_of(cause.marks(), is_same) && (!may_join || may_join(cause))) return &cause;
       }
     }
   }

@@ -6,6 +6,7 @@
 #ifndef HARNESS_CAMPAIGN_FINDINGS_CAUSE_LIST_H_
 #define HARNESS_CAMPAIGN_FINDINGS_CAUSE_LIST_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,9 @@
 
 namespace holdfast::campaign {
 
-// Returns the cause that a finding with these marks belongs to, or null.
-StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state);
+// Returns the cause that a finding with these marks belongs to, or null. `may_join` can rule causes out.
+StoredCause* FindCause(const std::vector<CauseMark>& marks, StoredCampaign* state,
+                       const std::function<bool(const StoredCause&)>& may_join = nullptr);
 // Returns the most frequent cause of which a finding that was not made small may be, or null.
 StoredCause* FindReport(const CauseMark& mark, StoredCampaign* state);
 
