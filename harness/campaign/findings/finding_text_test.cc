@@ -235,6 +235,21 @@ TEST(FindingTextTest, AFileThatPrepareCannotOpenIsTakenForASwapOnlyAfterTwoIncre
   EXPECT_TRUE(names_of("mariadb-backup, full, incremental", "swap-tables").empty());
 }
 
+TEST(FindingTextTest, AnIdleFullBackupThatLacksATablespaceIsTakenForAnImportOnlyWithoutACheckpoint) {
+  const auto names_of = [](const std::string& command, const std::string& before_backup) {
+    Finding finding = FindingIn("mariadb", {"namespaces.contradiction",
+                                            {{"reason", R"(Got error 194 "Tablespace is missing for a table")"},
+                                             {"backup", "mariadb-backup, full"}}});
+    Send(finding, {command});
+    Choose(finding, "during_backup", "idle");
+    Choose(finding, "before_backup", before_backup);
+    return ResembledNames(finding);
+  };
+  EXPECT_THAT(names_of("import", "nothing"), ::testing::ElementsAre("import-before-backup"));
+  EXPECT_TRUE(names_of("import", "checkpoint").empty());
+  EXPECT_TRUE(names_of("export", "nothing").empty());
+}
+
 TEST(FindingTextTest, AReplayThatLacksATablespaceIsTakenForASwapOnlyAfterAnIncrement) {
   const auto names_of = [](const std::string& backup, const std::string& command, const std::string& during = "idle") {
     const std::string error = R"(Got error 194 "Tablespace is missing for a table" from storage engine InnoDB)";

@@ -57,6 +57,16 @@ def import_during_backup(control: bool) -> Outcome:
     return compare(server, lambda: restore("full"))
 
 
+def import_before_backup(control: bool) -> Outcome:
+    """A full backup follows the import of a tablespace. In the control a checkpoint lies between them."""
+    server = with_tables()
+    server.sql(*EXPORT, *IMPORT)
+    if control:
+        server.checkpoint()
+    run("mariadb-backup", *server.login, "--backup", "--target-dir=full")
+    return compare(server, lambda: restore("full"))
+
+
 def import_into_new_table(increments: int) -> Callable[[bool], Outcome]:
     def show(control: bool) -> Outcome:
         """After a full backup, a table is made and imported, and incremental backups follow. The control does not import it."""
@@ -306,6 +316,15 @@ FULL_HISTORY = ["ALTER TABLE t ADD SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LI
 COUNTED_DOWN = ["CREATE SEQUENCE q INCREMENT -1 NOCACHE", "SELECT NEXTVAL(q) FROM seq_1_to_9"]
 JOINED_UPDATE = ["UPDATE t JOIN u USING (id) SET t.name = 'a', u.name = 'b'", "UPDATE t SET name = 'x'"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
+def savepoint_crashes_fulltext(control: bool) -> Outcome:
+    """A row is deleted after a savepoint, brought back, and updated. In the control the transaction has inserted a row before."""
+    server = Server("data")
+    server.sql("CREATE TABLE t (id int PRIMARY KEY, words text, FULLTEXT (words))", "INSERT INTO t VALUES (1, 'old')")
+    return "new", server.answer("BEGIN", f"INSERT IGNORE INTO t VALUES ({1 + control}, 'other')", "SAVEPOINT p",
+                                "DELETE FROM t WHERE id = 1", "ROLLBACK TO p", "UPDATE t SET words = 'new' WHERE id = 1", "COMMIT",
+                                "SELECT words FROM t WHERE id = 1")
+
+
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
     "import-during-backup": import_during_backup,
@@ -355,6 +374,8 @@ DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "replay-failed-insert": replay_failed_insert,
     "recreated-table-is-missing": recreated_table_is_missing,
     "database-options-not-synced": database_options_not_synced,
+    "import-before-backup": import_before_backup,
+    "savepoint-crashes-fulltext": savepoint_crashes_fulltext,
 }
 
 
