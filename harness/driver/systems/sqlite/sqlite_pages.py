@@ -24,7 +24,7 @@ def check_pages(shell: Shell, deadline: float) -> list[str]:
     """Takes a connection on which the pragma has said "ok", and returns what it should have said. Raises what `shell` raises."""
     if not shell.run(HAS_ENTRY_WITHOUT_PAGES, deadline):
         return ["ok"]
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory(prefix="pages-", dir=shell.work_dir) as folder:
         copy = folder + "/copy.db"
         shell.run(".backup " + json.dumps(copy, ensure_ascii=False), deadline)
         try:

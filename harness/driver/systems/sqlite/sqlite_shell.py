@@ -41,6 +41,7 @@ def without_place(errors: str) -> str:
 
 class Shell:
     def __init__(self, machine: Machine, path: str) -> None:
+        self.work_dir = os.path.dirname(machine.dir)  # No fault strikes the files there.
         self._process = process = machine.start([*SHELL, path], stdin=subprocess.PIPE)
         assert process.stdin and process.stdout and process.stderr
         self._input, self._output, self._errors = files = [pipe.fileno() for pipe in (process.stdin, process.stdout, process.stderr)]
