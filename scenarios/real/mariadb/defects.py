@@ -304,6 +304,15 @@ def recovered_alter_stops_replica(control: bool) -> Outcome:
     return "replication error 0", f"replication error {status[status.index('Last_SQL_Errno:') + 1]}"
 
 
+def savepoint_crashes_fulltext(control: bool) -> Outcome:
+    """A row is deleted after a savepoint, brought back, and updated. In the control the transaction has inserted a row before."""
+    server = Server("data")
+    server.sql("CREATE TABLE t (id int PRIMARY KEY, words text, FULLTEXT (words))", "INSERT INTO t VALUES (1, 'old')")
+    return "new", server.answer("BEGIN", f"INSERT IGNORE INTO t VALUES ({1 + control}, 'other')", "SAVEPOINT p",
+                                "DELETE FROM t WHERE id = 1", "ROLLBACK TO p", "UPDATE t SET words = 'new' WHERE id = 1", "COMMIT",
+                                "SELECT words FROM t WHERE id = 1")
+
+
 EXPORT = ["FLUSH TABLES u FOR EXPORT", "system cp data/d/u.ibd data/d/u.cfg .\nUNLOCK TABLES"]
 IMPORT = ["ALTER TABLE t DISCARD TABLESPACE", "system cp u.ibd data/d/t.ibd && cp u.cfg data/d/t.cfg\nALTER TABLE t IMPORT TABLESPACE"]
 SWAP = "RENAME TABLE t TO x, u TO t, x TO u"
@@ -316,15 +325,6 @@ FULL_HISTORY = ["ALTER TABLE t ADD SYSTEM VERSIONING PARTITION BY SYSTEM_TIME LI
 COUNTED_DOWN = ["CREATE SEQUENCE q INCREMENT -1 NOCACHE", "SELECT NEXTVAL(q) FROM seq_1_to_9"]
 JOINED_UPDATE = ["UPDATE t JOIN u USING (id) SET t.name = 'a', u.name = 'b'", "UPDATE t SET name = 'x'"]
 TEN_BLOBS = f"CREATE TABLE w ({', '.join(f'b{n} blob' for n in range(10))}) ROW_FORMAT=REDUNDANT"
-def savepoint_crashes_fulltext(control: bool) -> Outcome:
-    """A row is deleted after a savepoint, brought back, and updated. In the control the transaction has inserted a row before."""
-    server = Server("data")
-    server.sql("CREATE TABLE t (id int PRIMARY KEY, words text, FULLTEXT (words))", "INSERT INTO t VALUES (1, 'old')")
-    return "new", server.answer("BEGIN", f"INSERT IGNORE INTO t VALUES ({1 + control}, 'other')", "SAVEPOINT p",
-                                "DELETE FROM t WHERE id = 1", "ROLLBACK TO p", "UPDATE t SET words = 'new' WHERE id = 1", "COMMIT",
-                                "SELECT words FROM t WHERE id = 1")
-
-
 DEFECTS: dict[str, Callable[[bool], Outcome]] = {
     "import-is-lost": import_is_lost,
     "import-during-backup": import_during_backup,
